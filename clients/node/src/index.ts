@@ -29,6 +29,8 @@ export type {AskOptions, AskResult} from './api/ask.js';
 export type {BatchOptions, ResourceStatement} from './api/batch.js';
 export type {EnlistOptions} from './branch/pool.js';
 export type {Middleware, MiddlewareOptions} from './integrations/middleware.js';
+export type {ScopeOptions, Sources, Transactions} from './integrations/scope.js';
+export type {TransactionOf} from './integrations/frameworks.js';
 export type {JoinOptions} from './api/join.js';
 export type {LockOptions, NamedLock} from './transaction/locks.js';
 export type {AgentAddresses} from './transport/addresses.js';

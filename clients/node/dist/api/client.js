@@ -1,6 +1,6 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
-exports.CoreClient = void 0;
+exports.CoreClient = exports.TRANSACTION_OPTIONS = void 0;
 // The client: one for each process, shared by all transactions.
 const connections_js_1 = require("../branch/connections.js");
 const driver_errors_js_1 = require("../drivers/driver-errors.js");
@@ -21,7 +21,8 @@ const batch_js_1 = require("./batch.js");
 const join_js_1 = require("./join.js");
 const snapshot_js_1 = require("./snapshot.js");
 const CLOSE_WAIT_MS = 2000;
-const TRANSACTION_OPTIONS = { ...begin_options_js_1.BEGIN_OPTIONS, attempts: 'any', acknowledge: 'string' };
+/** @internal */
+exports.TRANSACTION_OPTIONS = { ...begin_options_js_1.BEGIN_OPTIONS, attempts: 'any', acknowledge: 'string' };
 const RUN_OPTIONS = { ...begin_options_js_1.BEGIN_OPTIONS, retryForMs: 'any', acknowledge: 'string' };
 const abortPasses = (error) => error instanceof errors_js_1.AbortedError && error.retryable;
 function splitArguments(method, first, second, extra) {
@@ -38,13 +39,17 @@ class CoreClient {
     constructor(links) { this.#links = links; }
     async transaction(first, second, ...extra) {
         const [options = {}, work] = splitArguments('transaction', first, second, extra);
-        (0, options_js_1.checkOptions)('transaction', options, TRANSACTION_OPTIONS);
+        (0, options_js_1.checkOptions)('transaction', options, exports.TRANSACTION_OPTIONS);
+        return this.attempt(options, () => ({ work }));
+    }
+    /** @internal Makes at most `attempts` attempts. */
+    attempt(options, next) {
         (0, ending_js_1.checkAcknowledge)(options);
         if (!((options.attempts ?? 1) >= 0)) {
             throw (0, errors_js_1.invalid)(`attempts is ${String(options.attempts)}: pass a count, such as 3`);
         }
         let left = options.attempts ?? 1;
-        return this.#repeat(options, work, ({ passes }) => left-- > 1 && passes);
+        return this.#repeat(options, next, ({ passes }) => left-- > 1 && passes);
     }
     async run(first, second, ...extra) {
         const [options = {}, work] = splitArguments('run', first, second, extra);
@@ -52,11 +57,12 @@ class CoreClient {
         (0, ending_js_1.checkAcknowledge)(options);
         const { connections = {} } = options;
         const giveUp = (0, retries_js_1.retryDeadline)(options);
-        return this.#repeat(options, work, ({ error, passes, notBegun }) => (passes || (notBegun === true && error instanceof errors_js_1.AssentError && error.retryable)) && giveUp.left > 0 &&
+        return this.#repeat(options, () => ({ work }), ({ error, passes, notBegun }) => (passes || (notBegun === true && error instanceof errors_js_1.AssentError && error.retryable)) && giveUp.left > 0 &&
             !Object.values(connections).some((source) => connections_js_1.closedConnections.has(source)));
     }
     async batch(statements, options = {}, ...extra) {
         (0, options_js_1.checkNoMore)('client.batch([statements], options)', extra);
+        this.#links.needsCluster('client.batch');
         return this.#admitted.track(() => this.#batch(statements, options));
     }
     async #batch(statements, options) {
@@ -70,9 +76,14 @@ class CoreClient {
         this.#links.activity.admit();
         return this.#links.activity;
     }
-    #repeat(options, work, mayRetry) {
+    #repeat(options, next, mayRetry) {
         const activity = this.#admitted;
-        return activity.run(begin_options_js_1.DEFAULT_TIMEOUT_MS, (task) => (0, retries_js_1.repeat)(() => this.#run(task, options, work), options.signal, (failed) => !activity.closed.aborted && mayRetry(failed)));
+        const once = (task) => {
+            const { work, finish } = next();
+            const run = this.#run(task, options, work);
+            return finish ? run.then(finish) : run;
+        };
+        return activity.run(begin_options_js_1.DEFAULT_TIMEOUT_MS, (task) => (0, retries_js_1.repeat)(() => once(task), options.signal, (failed) => !activity.closed.aborted && mayRetry(failed)));
     }
     async #run(task, options, work) {
         let tx;
@@ -80,7 +91,8 @@ class CoreClient {
             tx = await (0, begin_js_1.begin)(this.#links, options);
             if (tx.alreadyCommitted)
                 return { result: undefined };
-            task.deadline = new time_js_1.Deadline(tx.remainingMs + agents_js_1.DEADLINE_SLACK_MS);
+            if (tx.remainingMs < Infinity)
+                task.deadline = new time_js_1.Deadline(tx.remainingMs + agents_js_1.DEADLINE_SLACK_MS);
             let result;
             try {
                 result = await tx.runFunction(work);
@@ -119,6 +131,7 @@ class CoreClient {
      * of them or in none, and every one that was acknowledged before. It takes no row locks. */
     async snapshot(resources, work, options = {}, ...extra) {
         (0, options_js_1.checkNoMore)('client.snapshot([resources], work, options)', extra);
+        this.#links.needsCluster('client.snapshot');
         return this.#admitted.run(Infinity, (task) => (0, snapshot_js_1.snapshot)(this.#links, task, resources, work, options));
     }
     /** Runs `work` in a caller's transaction; `context` is the request's `assent-transaction` header. Respond only after
@@ -130,17 +143,20 @@ class CoreClient {
     /** Takes a named lock for this process. Inside a transaction, use `tx.lock`. */
     async lock(name, options = {}, ...extra) {
         (0, options_js_1.checkNoMore)('const lock = await client.lock(name, options)', extra);
+        this.#links.needsCluster('client.lock');
         this.#links.activity.admit();
         return locks_js_1.NamedLock.acquire(this.#links, name, options);
     }
     /** Runs a read-only query on several databases, as `assentctl ask` does. Rejects unless all of them answer. */
     async ask(sql, options = {}) {
+        this.#links.needsCluster('client.ask');
         return this.#admitted.track(() => (0, ask_js_1.ask)(this.#links, sql, options));
     }
     /** Returns the outcome of any process's transaction, without changing it. A transaction whose Commit never reached
      * the coordinator is ABORTED at its deadline. */
     async outcomeOf(gtrid, options = {}) {
         (0, options_js_1.checkOptions)('outcomeOf', options, { waitMs: 'any', signal: 'object' });
+        this.#links.needsCluster('client.outcomeOf');
         if (this.#links.activity.closed.aborted)
             throw (0, activity_js_1.clientClosed)();
         const { waitMs = 0, signal } = options;

@@ -19,4 +19,10 @@ export interface ClientOptions {
     executeForMs?: number;
     /** The default of the transactions' option `onePhase`. */
     onePhase?: boolean;
+    /** The default of the transactions' option `localFirst`. `client.scope` is always local first. */
+    localFirst?: boolean;
+    /** How long a promotion waits for a leader, while its transaction holds a connection and locks. Default: 2 s. */
+    promoteForMs?: number;
+    /** For unit tests without a cluster: the databases commit one after another, which is not atomic. */
+    testMode?: boolean;
 }

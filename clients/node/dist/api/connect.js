@@ -17,16 +17,17 @@ const activity_js_1 = require("../values/activity.js");
 const errors_js_1 = require("../values/errors.js");
 const options_js_1 = require("../values/options.js");
 const time_js_1 = require("../values/time.js");
+const warnings_js_1 = require("../values/warnings.js");
 // The longest wait for one answer. Commit may take prepare_timeout and apply_wait of the coordinator: 10 s and 5 s.
 const TRY_TIMEOUT_MS = 20_000;
 const CLIENT_OPTIONS = {
     coordinators: 'any', agents: 'any', tls: 'any', dates: 'any', beginForMs: 'any', commitForMs: 'any',
-    executeForMs: 'any', onePhase: 'boolean',
+    executeForMs: 'any', onePhase: 'boolean', localFirst: 'boolean', promoteForMs: 'any', testMode: 'boolean',
 };
 /** @internal */
 function connect(options, poolOf) {
     (0, options_js_1.checkOptions)('Client', options, CLIENT_OPTIONS);
-    const { coordinators: nodes, agents, tls, dates = 'local' } = options;
+    const { coordinators: nodes, agents, tls, dates = 'local', testMode = false } = options;
     if (!['local', 'utc', 'text'].includes(dates)) {
         throw (0, errors_js_1.invalid)(`dates is ${JSON.stringify(dates)}: pass 'local', 'utc' or 'text'`);
     }
@@ -43,6 +44,8 @@ function connect(options, poolOf) {
     const coordinators = new coordinators_js_1.Coordinators((0, addresses_js_1.coordinatorAddresses)(nodes), inherited ?? tls, TRY_TIMEOUT_MS);
     const reports = new reports_js_1.Reports(coordinators);
     const ahead = new begun_ahead_js_1.BegunAhead(coordinators, (unused) => (0, begin_calls_js_1.discard)(coordinators, unused));
+    if (testMode)
+        (0, warnings_js_1.warn)('Assent is in test mode: transactions commit one database after another, and are not atomic');
     return {
         coordinators,
         agents: new agents_js_1.Agents(agents, agentTls, ms('executeForMs', 5000), new agent_directory_js_1.AgentDirectory(coordinators, (0, addresses_js_1.defaultAgent)(agents))),
@@ -56,6 +59,15 @@ function connect(options, poolOf) {
         poolOf,
         dates,
         onePhase: options.onePhase,
+        localFirst: options.localFirst ?? false,
+        testMode,
+        needsCluster: (what) => {
+            if (!testMode)
+                return;
+            throw new errors_js_1.AssentError('UNSUPPORTED', `${what} needs a cluster, and the client is in test mode: run this test ` +
+                'against `assentctl dev`');
+        },
+        promoteForMs: ms('promoteForMs', 2000),
         beginForMs: ms('beginForMs', 10_000),
         commitForMs: ms('commitForMs', 30_000),
     };

@@ -6,6 +6,7 @@ const node_path_1 = require("node:path");
 const node_v8_1 = require("node:v8");
 const connections_js_1 = require("../branch/connections.js");
 const own_branches_js_1 = require("../branch/own-branches.js");
+const begin_js_1 = require("../transaction/begin.js");
 const join_calls_js_1 = require("../transaction/join-calls.js");
 const state_js_1 = require("../transaction/state.js");
 const transaction_js_1 = require("../transaction/transaction.js");
@@ -13,6 +14,7 @@ const agents_js_1 = require("../transport/agents.js");
 const context_js_1 = require("../values/context.js");
 const errors_js_1 = require("../values/errors.js");
 const options_js_1 = require("../values/options.js");
+const scope_js_1 = require("../values/scope.js");
 const time_js_1 = require("../values/time.js");
 const OPTIONS = { connections: 'object', signal: 'object', key: 'string', fingerprint: 'string', label: 'string' };
 const RESULT_BYTES_MAX = 1 << 20;
@@ -34,6 +36,22 @@ function restore({ result }, gtrid, key = '') {
             'successfully, but its result was not stored: return plain data, at most 1 MiB per transaction', { gtrid });
     }
 }
+/** In the test mode, a join commits by itself. */
+async function runAlone(links, work, options) {
+    const tx = await (0, begin_js_1.begin)(links, options);
+    try {
+        await tx.promote();
+        const result = await tx.runFunction(work);
+        await tx.commit();
+        return result;
+    }
+    catch (error) {
+        throw await tx.giveUp(error);
+    }
+    finally {
+        await tx.close();
+    }
+}
 async function runJoin(links, task, context, work, options) {
     if (typeof work !== 'function')
         throw (0, errors_js_1.invalid)('misplaced argument: write client.join(context, work, options)');
@@ -43,6 +61,8 @@ async function runJoin(links, task, context, work, options) {
     if (key === '')
         throw (0, errors_js_1.invalid)('the idempotency key is empty: pass a key that identifies the request, or none');
     const { gtrid, remainingMs, token } = (0, context_js_1.readContext)(context);
+    if (links.testMode)
+        return (0, scope_js_1.outside)(() => runAlone(links, work, { connections, signal }));
     const fate = new state_js_1.State(gtrid, token, new time_js_1.Deadline(remainingMs), 'joined', signal);
     const calls = new join_calls_js_1.JoinCalls(fate, links);
     const started = await calls.start({ key: key ?? '', fingerprint, label }).catch((error) => {

@@ -4,6 +4,8 @@ import type { Modes } from './guards/sql.js';
 export interface Registered {
     readonly gid: string;
     readonly kind: string;
+    /** MariaDB and MySQL: the XA name of a transaction that has begun as a local one. */
+    readonly localName?: string;
     readonly statements?: BranchStatements | undefined;
 }
 export declare class BranchSql {
@@ -15,7 +17,7 @@ export declare class BranchSql {
     constructor({ gid, kind, statements }: Registered, family: Driver['family']);
     /** MariaDB: one statement checks the session and the server, and ends and prepares the branch. */
     get compound(): boolean;
-    begin({ isolation, readOnly }: Modes): readonly string[];
+    begin({ isolation, readOnly, deferrable }: Modes): readonly string[];
     /** The last text is the one that prepares. */
     prepare(): readonly string[];
     /** A check has found that the session or its transaction is not the enlisted one. */

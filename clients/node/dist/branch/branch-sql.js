@@ -22,9 +22,10 @@ class BranchSql {
     }
     /** MariaDB: one statement checks the session and the server, and ends and prepares the branch. */
     get compound() { return this.steps.prepareUnmarked.length > 0; }
-    begin({ isolation, readOnly }) {
+    begin({ isolation, readOnly, deferrable }) {
         const { given: { begin, tag }, steps: { serializable, marker, commitTrace } } = this;
-        const modes = [isolation && `ISOLATION LEVEL ${isolation}`, readOnly && 'READ ONLY'].filter(Boolean).join(', ');
+        const modes = [isolation && `ISOLATION LEVEL ${isolation}`, readOnly ? 'READ ONLY' :
+                readOnly === false && 'READ WRITE', deferrable && 'DEFERRABLE'].filter(Boolean).join(', ');
         const set = modes && !serializable ? `SET TRANSACTION ${modes}` : '';
         return this.#combine([...this.postgres ? [...begin, set] : [set, ...begin], marker, commitTrace, ...tag]);
     }

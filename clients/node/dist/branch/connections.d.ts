@@ -40,13 +40,16 @@ export declare class Held {
     readonly driver: Driver;
     readonly pool: Pool | undefined;
     private lease;
-    /** Set by `take`. */
+    /** Set by `identify`. */
     session: Session;
     private constructor();
     /** Whether the branch can begin at its first statement. A single connection that may be in a transaction is refused
      * at once. */
     get canBeginLater(): boolean;
-    static take(resource: string, source: Connectable, pool: Pool | undefined, waitMs: number, signal?: AbortSignal): Promise<Held>;
+    static take(resource: string, source: Connectable, pool: Pool | undefined, waitMs: number, signal?: AbortSignal, identifies?: 'now' | 'later'): Promise<Held>;
+    get closed(): boolean;
+    /** Costs one query for each connection, which a local transaction must not pay. */
+    identify(waitMs: number, signal?: AbortSignal): Promise<void>;
     /** Returns what the application works with. */
     lend(guard: Guard): object;
     /** From now on, calls that are made directly on the connection go to its guard. */

@@ -49,7 +49,7 @@ class Held {
     driver;
     pool;
     lease;
-    /** Set by `take`. */
+    /** Set by `identify`. */
     session;
     #guard;
     #closed = false;
@@ -81,7 +81,7 @@ class Held {
         return (pool !== undefined || (driver.family === 'mysql' && driver.isIdle?.() === true)) &&
             driver.interceptsAll?.() === true;
     }
-    static async take(resource, source, pool, waitMs, signal) {
+    static async take(resource, source, pool, waitMs, signal, identifies = 'now') {
         const lease = pool && await leaseFrom(pool, resource, waitMs, signal);
         const connection = Object(lease?.connection ?? source);
         if ((0, handle_js_1.borrowerOf)((0, drivers_js_1.unwrap)(connection)) || borrower_js_1.enlisted.has((0, drivers_js_1.unwrap)(connection)))
@@ -104,8 +104,8 @@ class Held {
                 await held.within(async () => driver.inTransaction?.(), waitMs + agents_js_1.DEADLINE_SLACK_MS, signal);
             if (busy)
                 throw (0, exports.alreadyInTransaction)(resource);
-            held.session = session_js_1.Session.known(driver) ??
-                await held.within(() => session_js_1.Session.identify(driver), waitMs + agents_js_1.DEADLINE_SLACK_MS, signal);
+            if (identifies === 'now')
+                await held.identify(waitMs, signal);
         }
         catch (error) {
             if (pool)
@@ -114,6 +114,12 @@ class Held {
             throw error;
         }
         return held;
+    }
+    get closed() { return this.#closed; }
+    /** Costs one query for each connection, which a local transaction must not pay. */
+    async identify(waitMs, signal) {
+        this.session = session_js_1.Session.known(this.driver) ??
+            await this.within(() => session_js_1.Session.identify(this.driver), waitMs + agents_js_1.DEADLINE_SLACK_MS, signal);
     }
     /** Returns what the application works with. */
     lend(guard) {
@@ -126,6 +132,7 @@ class Held {
     }
     /** From now on, calls that are made directly on the connection go to its guard. */
     admit(guard) {
+        this.#guard = guard;
         if (this.#usedEarly)
             guard.fate.doom('CLIENT_ROLLBACK', this.#usedEarly);
         const newUser = (0, borrower_js_1.refusing)(() => (0, errors_js_1.invalid)('this connection was returned to its pool during transaction ' +

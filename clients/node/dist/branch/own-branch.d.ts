@@ -1,6 +1,6 @@
 import type { Finisher, Ticket } from '../generated/messages.js';
 import type { WorkFailure } from '../transport/work-failure.js';
-import { type AssentError } from '../values/errors.js';
+import { AssentError } from '../values/errors.js';
 import type { OutcomeWord } from '../values/outcome.js';
 import { type Registered } from './branch-sql.js';
 import { type Held } from './connections.js';
@@ -9,21 +9,28 @@ import { Guard } from './guards/guard.js';
 import { type Modes } from './guards/sql.js';
 import { OwnVote } from './own-vote.js';
 type State = 'registered' | 'working' | 'prepared' | 'unclear' | 'over';
+/** Called before the first statement. Undefined: the transaction on this connection stays local. */
+export type Register = (branch: OwnBranch) => Promise<Registered | undefined>;
 export declare class OwnBranch {
     #private;
     readonly fate: Fate;
     readonly resource: string;
-    readonly branch: Registered;
     readonly held: Held;
     readonly finisher: Finisher;
-    readonly modes: Modes;
+    modes: Modes;
     state: State;
     failure: WorkFailure | undefined;
     isolation: string | undefined;
-    readonly postgres: boolean;
+    /** The driver's error for COMMIT, or for the PREPARE that has replaced it. */
+    commitError: unknown;
+    native: boolean;
+    vote: OwnVote | undefined;
+    branch: Registered;
     readonly guard: Guard;
-    readonly vote: OwnVote | undefined;
-    constructor(fate: Fate, resource: string, branch: Registered, held: Held, finisher: Finisher, modes?: Modes);
+    constructor(fate: Fate, resource: string, branch: Registered | Register, held: Held, finisher: Finisher, modes?: Modes);
+    get postgres(): boolean;
+    /** No coordinator knows it. */
+    get local(): boolean;
     get serializable(): boolean;
     get begun(): boolean;
     /** The database may hold work of it. */
@@ -32,6 +39,12 @@ export declare class OwnBranch {
     get unused(): boolean;
     get ticket(): Ticket | undefined;
     run(sql: string, signal?: AbortSignal): Promise<unknown>;
+    /** Only before the first statement. */
+    setModes(modes: Modes): void;
+    /** Makes the local transaction a branch. `register` may read the session's id. */
+    promote(register: () => Promise<Registered | undefined>): Promise<void>;
+    /** Sends the database's own COMMIT. The session then holds no transaction, or is closed. */
+    commitLocally(): Promise<'COMMITTED' | 'ABORTED' | 'UNKNOWN'>;
     setIsolation(level: string): Promise<void>;
     /** For a branch that Begin has registered: begins it now, unless that can wait for its first statement. */
     open(): Promise<void>;
@@ -43,6 +56,10 @@ export declare class OwnBranch {
     checkAlone(): Promise<Ticket | undefined>;
     /** Sends the local COMMIT, and returns its error. Either way the session leaves the transaction. */
     commitAlone(): Promise<AssentError | undefined>;
+    /** From now on, statements on the connection go to the guard. */
+    admit(): void;
+    /** A local transaction may have no deadline until it is promoted. */
+    watchDeadline(): void;
     /** Ends it as the outcome says. True: it was committed here. */
     finish(outcome: OutcomeWord): Promise<boolean>;
     /** Gives the connection back; or closes it, where the branch may still live on it. */

@@ -13,23 +13,28 @@ const branch_sql_js_1 = require("./branch-sql.js");
 const connections_js_1 = require("./connections.js");
 const guard_js_1 = require("./guards/guard.js");
 const sql_js_1 = require("./guards/sql.js");
+const local_sql_js_1 = require("./local-sql.js");
 const own_vote_js_1 = require("./own-vote.js");
 // A connection that has passed checkPrimary begins branches without it for this long.
 const CHECK_INTERVAL_MS = 1000;
 let nextCheck = new WeakMap();
+const NAMES_UNUSABLE = /^114[26]\//;
 class OwnBranch {
     fate;
     resource;
-    branch;
     held;
     finisher;
     modes;
     state = 'registered';
     failure;
     isolation;
-    postgres;
-    guard;
+    /** The driver's error for COMMIT, or for the PREPARE that has replaced it. */
+    commitError;
+    native = false;
     vote;
+    branch;
+    guard;
+    #register;
     #sql;
     #spoiled = false;
     #deadlineTimer;
@@ -41,19 +46,19 @@ class OwnBranch {
     constructor(fate, resource, branch, held, finisher, modes = {}) {
         this.fate = fate;
         this.resource = resource;
-        this.branch = branch;
         this.held = held;
         this.finisher = finisher;
         this.modes = modes;
-        this.#sql = new branch_sql_js_1.BranchSql(branch, held.driver.family);
-        this.postgres = this.#sql.postgres;
-        const { mark, prepareTells } = this.#sql.given;
-        if (mark)
-            this.vote = new own_vote_js_1.OwnVote(held.session, branch.gid, resource, prepareTells);
-        this.isolation = this.serializable ? 'SERIALIZABLE' : (0, sql_js_1.isolationIn)(modes.isolation ?? held.pool?.isolation ?? '');
+        if (typeof branch === 'function')
+            this.#register = branch;
+        this.setModes(modes);
+        this.#adopt(typeof branch === 'function' ? (0, local_sql_js_1.localTransaction)(resource, held.driver.family) : branch);
         this.guard = new guard_js_1.Guard(resource, fate, this);
         fate.signal.addEventListener('abort', this.#onSignal);
     }
+    get postgres() { return this.#sql.postgres; }
+    /** No coordinator knows it. */
+    get local() { return this.#register !== undefined && this.branch.gid === ''; }
     get serializable() { return this.#sql.steps.serializable; }
     get begun() { return this.state !== 'registered'; }
     /** The database may hold work of it. */
@@ -61,12 +66,78 @@ class OwnBranch {
     /** A closed connection does not count: it may have refused a statement without the guard's knowledge. */
     get unused() { return !this.begun && this.held.driver.interceptsAll?.() === true; }
     get ticket() {
+        if (this.local)
+            return undefined;
         if (!this.begun)
             return { gid: this.branch.gid, agentIncarnation: 0, evidence: '', readOnly: true };
         return this.state === 'prepared' ? this.vote?.ticket : undefined;
     }
     run(sql, signal) {
         return this.held.within(() => this.held.driver.run(sql), this.fate.deadline.left + agents_js_1.DEADLINE_SLACK_MS, signal);
+    }
+    /** Only before the first statement. */
+    setModes(modes) {
+        // The option `readOnly: false` keeps the mode of the session.
+        this.modes = this.native || modes.readOnly ? modes : { ...modes, readOnly: undefined };
+        this.isolation = (0, sql_js_1.isolationIn)(modes.isolation ?? this.held.pool?.isolation ?? '');
+    }
+    #adopt(branch) {
+        this.branch = branch;
+        this.#sql = new branch_sql_js_1.BranchSql(branch, this.held.driver.family);
+        const { mark, prepareTells } = this.#sql.given;
+        if (mark)
+            this.vote = new own_vote_js_1.OwnVote(this.held.session, branch.gid, this.resource, prepareTells);
+        if (this.serializable)
+            this.isolation = 'SERIALIZABLE';
+    }
+    /** Makes the local transaction a branch. `register` may read the session's id. */
+    promote(register) {
+        const failed = (error) => {
+            const remedy = NAMES_UNUSABLE.test((0, driver_errors_js_1.codeOf)(error)) ? ", which needs the table assent_names (run `assentctl " +
+                "doctor`, and grant the application's user INSERT and UPDATE on it)," : '';
+            throw (0, driver_errors_js_1.driverFailure)(`the promotion${remedy}`, error, { gtrid: this.fate.gtrid, resource: this.resource });
+        };
+        return this.guard.interpose(async () => {
+            await this.#lastStep; // Its BEGIN may still be on the way.
+            const failure = this.failure?.error ?? this.guard.failure;
+            if (failure)
+                throw failure;
+            await this.held.identify(this.fate.deadline.left, this.fate.signal).catch(failed);
+            const registered = await register();
+            const steps = registered?.statements?.steps?.promote ?? [];
+            if (!registered || steps.length === 0) {
+                throw new errors_js_1.AssentError('UNSUPPORTED', 'the coordinator is too old to promote a local transaction: upgrade it', { gtrid: this.fate.gtrid });
+            }
+            let rows;
+            for (const sql of steps) {
+                this.fate.checkTakesWork();
+                rows = await this.run(sql, this.fate.signal).catch(failed);
+            }
+            this.#adopt(this.postgres ? (0, local_sql_js_1.fillIn)(registered, (0, session_js_1.firstValue)(rows)) : registered);
+        });
+    }
+    /** Sends the database's own COMMIT. The session then holds no transaction, or is closed. */
+    async commitLocally() {
+        const { commit } = this.#sql.steps;
+        let sent = false;
+        this.state = 'over';
+        try {
+            if (this.held.driver.hasFailed?.())
+                throw new Error('an earlier statement has failed');
+            for (const sql of commit) {
+                sent = sql === commit.at(-1);
+                await this.run(sql);
+            }
+            return 'COMMITTED';
+        }
+        catch (error) {
+            this.commitError = error;
+            this.#fail('COMMIT', 'COMMIT', error);
+            const rejected = (0, driver_errors_js_1.hasCondition)('COMMIT_REJECTED', 'COMMIT', error);
+            if (!rejected)
+                await this.#giveUp();
+            return sent && !rejected ? 'UNKNOWN' : 'ABORTED';
+        }
     }
     async setIsolation(level) {
         this.isolation = level;
@@ -79,7 +150,7 @@ class OwnBranch {
         if (!this.held.canBeginLater)
             return this.#beginOnce();
         this.held.driver.gate?.close(() => this.guard.begin());
-        this.#admit();
+        this.admit();
     }
     /** A failure prevents the commit, and is thrown. */
     async begin() {
@@ -90,6 +161,8 @@ class OwnBranch {
         throw this.failure.error;
     }
     prepare(evenIfUnused) {
+        if (this.local)
+            return this.#lastStep;
         if (evenIfUnused || !this.unused)
             void this.#beginOnce();
         return this.#step(() => this.#prepare(this.#sql.prepare()));
@@ -131,15 +204,38 @@ class OwnBranch {
         return this.#lastStep = this.#lastStep.then(() => this.state === 'working' ? step() : undefined);
     }
     #beginStatements() {
-        return this.#sql.begin({ isolation: this.isolation, readOnly: this.modes.readOnly });
+        return this.#sql.begin({ ...this.modes, isolation: this.isolation });
     }
-    #admit() {
-        if (this.#deadlineTimer)
-            return;
+    /** From now on, statements on the connection go to the guard. */
+    admit() {
         this.held.admit(this.guard);
-        this.#deadlineTimer = (0, timers_js_1.setTimeout)(() => { this.#expire(); }, this.fate.deadline.left + agents_js_1.DEADLINE_SLACK_MS).unref();
+        this.watchDeadline();
+    }
+    /** A local transaction may have no deadline until it is promoted. */
+    watchDeadline() {
+        const { left } = this.fate.deadline;
+        if (left === Infinity)
+            return;
+        this.#deadlineTimer ??= (0, timers_js_1.setTimeout)(() => { this.#expire(); }, left + agents_js_1.DEADLINE_SLACK_MS).unref();
+    }
+    /** False: it has failed, and nothing was begun on the connection. */
+    async #registerLate(register) {
+        try {
+            const registered = await register(this);
+            if (registered)
+                this.#adopt(registered);
+            return true;
+        }
+        catch (error) {
+            const place = { gtrid: this.fate.gtrid, resource: this.resource };
+            this.state = 'over';
+            this.failure = { error: error instanceof errors_js_1.AssentError ? error : (0, driver_errors_js_1.driverFailure)('enlisting', error, place) };
+            return false;
+        }
     }
     async #begin() {
+        if (this.#register && !await this.#registerLate(this.#register))
+            return;
         const { driver, session } = this.held;
         if (this.serializable && this.modes.readOnly) {
             this.state = 'over';
@@ -161,7 +257,7 @@ class OwnBranch {
                 session.noteMarked(mark);
             }
             await this.#runAll(this.#beginStatements());
-            this.#admit();
+            this.admit();
             driver.gate?.open();
         }
         catch (error) {
@@ -227,6 +323,8 @@ class OwnBranch {
     }
     async #prepareFailed(verb, error, sent) {
         this.#fail(verb, 'PREPARE', error);
+        if (sent)
+            this.commitError = error;
         this.#noteEscape(error);
         this.state = sent ? 'unclear' : 'over';
         // PostgreSQL's ROLLBACK leaves alone what is prepared, and frees the connection from what is not.
@@ -286,6 +384,9 @@ class OwnBranch {
     }
     /** Ends it as the outcome says. True: it was committed here. */
     async finish(outcome) {
+        if (this.local && this.state === 'working') { // It is read-only, and has kept its locks until now.
+            await (outcome === 'COMMITTED' ? this.commitLocally() : this.abandon());
+        }
         if (outcome !== 'COMMITTED' && outcome !== 'ABORTED')
             return false;
         const { state } = this;

@@ -10,6 +10,9 @@ export declare class OwnBranches {
     failureBehind(thrown: unknown, joined: boolean): AssentError | undefined;
     /** The branch that the application has used, if there is exactly one. */
     get onlyUsed(): OwnBranch | undefined;
+    /** The open transactions that no coordinator knows. */
+    get local(): OwnBranch[];
+    get firstFailure(): WorkFailure | undefined;
     /** The votes that need no agent. */
     get tickets(): Ticket[];
     /** Notes the sessions that an agent has verified. */

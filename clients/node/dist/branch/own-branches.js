@@ -20,6 +20,9 @@ class OwnBranches {
         const used = this.#all.filter(({ unused }) => !unused);
         return used.length === 1 ? used[0] : undefined;
     }
+    /** The open transactions that no coordinator knows. */
+    get local() { return this.#all.filter(({ local, live }) => local && live); }
+    get firstFailure() { return this.#all.find(({ failure }) => failure)?.failure; }
     /** The votes that need no agent. */
     get tickets() { return this.#all.flatMap(({ ticket }) => ticket ?? []); }
     /** Notes the sessions that an agent has verified. */
@@ -33,12 +36,12 @@ class OwnBranches {
     /** `keyed`: the transaction has a client key, which the coordinator records only if a branch is prepared. */
     async prepare(keyed) {
         const needed = keyed && this.#all.every(({ unused }) => unused) ? this.#all[0] : undefined;
-        return this.#firstFailure() ?? await this.#each((branch) => branch.prepare(branch === needed));
+        return this.firstFailure ?? await this.#each((branch) => branch.prepare(branch === needed));
     }
     async abandon() { await this.#each((branch) => branch.abandon()); }
     /** The gids that were committed here, to be reported; and whether others are left to their agents. */
     async finish(outcome) {
-        const mine = this.#all.filter(({ live, finisher }) => finisher === 'APP' && live);
+        const mine = this.#all.filter(({ live, local, finisher }) => finisher === 'APP' && live && !local);
         const committed = (await Promise.all(this.#all.map(async (branch) => await branch.finish(outcome) ? [branch.branch.gid] : []))).flat();
         return { committed, failed: committed.length < mine.length };
     }
@@ -46,8 +49,7 @@ class OwnBranches {
         branch.leave(); }
     async #each(step) {
         await Promise.all(this.#all.map(step));
-        return this.#firstFailure();
+        return this.firstFailure;
     }
-    #firstFailure() { return this.#all.find(({ failure }) => failure)?.failure; }
 }
 exports.OwnBranches = OwnBranches;

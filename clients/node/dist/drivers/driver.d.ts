@@ -17,6 +17,8 @@ export interface Driver {
     cancel?(): void;
     /** Whether the connection is known to be outside a transaction, without asking the server. */
     isIdle?(): boolean;
+    /** Whether the transaction is known to have failed, so that PostgreSQL would answer COMMIT with a rollback. */
+    hasFailed?(): boolean;
     /** Whether every statement that is sent through a method of the connection reaches the guard or the gate. */
     interceptsAll?(): boolean;
     readonly gate?: Gate;

@@ -136,6 +136,7 @@ function pgDriver(client) {
         connection: client, family: 'pg', run, gate,
         close: () => client.end?.(),
         cancel: () => { cancel(client, internals); },
+        hasFailed: () => statusNow() === 'E',
         isIdle: () => statusNow() === 'I',
         interceptsAll: () => client.query === guardedQuery && internals.queueWorks,
         inTransaction: async () => {

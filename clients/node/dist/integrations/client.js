@@ -4,9 +4,13 @@ exports.Client = void 0;
 // The exported client: the core API, with support for pools, frameworks and HTTP servers.
 const client_js_1 = require("../api/client.js");
 const connect_js_1 = require("../api/connect.js");
+const join_js_1 = require("../api/join.js");
 const enlistments_js_1 = require("../transaction/enlistments.js");
 const errors_js_1 = require("../values/errors.js");
+const options_js_1 = require("../values/options.js");
+const members_js_1 = require("./members.js");
 const middleware_js_1 = require("./middleware.js");
+const scope_js_1 = require("./scope.js");
 const sources_js_1 = require("./sources.js");
 class Client extends client_js_1.CoreClient {
     #links;
@@ -14,6 +18,34 @@ class Client extends client_js_1.CoreClient {
         const links = (0, connect_js_1.connect)(options, sources_js_1.poolOf);
         super(links);
         this.#links = links;
+    }
+    async scope(sources, work, options = {}, ...extra) {
+        (0, options_js_1.checkNoMore)('client.scope(sources, work, options)', extra);
+        (0, scope_js_1.checkScope)(work, options);
+        const participants = (0, scope_js_1.participantsOf)(this.#links, sources, options);
+        const { context, key, fingerprint, label, signal } = options;
+        if (context !== undefined) {
+            const members = new members_js_1.Members(participants, work);
+            const result = await (0, join_js_1.join)(this.#links, context, (tx) => members.work(tx), { key, fingerprint, label, signal })
+                .catch(async (error) => { throw await members.fail(error); });
+            await members.succeed();
+            return result;
+        }
+        return this.attempt({ ...options, localFirst: true }, () => {
+            const members = new members_js_1.Members(participants, work);
+            return {
+                work: (tx) => members.work(tx),
+                finish: async (run) => 'result' in run ? members.succeed().then(() => run) :
+                    { ...run, error: await members.fail(run.error) },
+            };
+        });
+    }
+    /** Prepares a pool of pg, mysql2 or mariadb for `scope`, if a framework hides it: Prisma, Kysely and MikroORM do.
+     * Outside a scope the pool works as before. Returns `pool`. */
+    manage(pool) {
+        if (this.#links.testMode || (0, sources_js_1.manage)(pool))
+            return pool;
+        throw (0, errors_js_1.invalid)('manage: pass a pool of pg, mysql2 or mariadb');
     }
     /** Makes a pool of pg or mysql2, or an instance of Knex, Drizzle, TypeORM or Sequelize, take part in every
      * transaction and join of this client that uses it. For Kysely, pass the dialect's pool. Returns `source`. */

@@ -20,6 +20,9 @@ class SharedPool {
     }
     /** Returns a handle inside a transaction, and undefined outside. */
     borrow() {
+        const lent = (0, scope_js_1.currentScope)()?.opening?.lend(this);
+        if (lent)
+            return lent;
         const scope = this.#scope();
         return scope?.enlistments.branchOf(this).then(({ held, guard }) => {
             const handle = (0, handle_js_1.makeHandle)(held.driver.connection, guard.borrow(scope.localCalls));

@@ -1,6 +1,7 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
 exports.isPoolCluster = void 0;
+exports.manage = manage;
 exports.poolOf = poolOf;
 // Recognizes pools and framework instances by their methods, so that this package imports none of them.
 const errors_js_1 = require("../values/errors.js");
@@ -50,6 +51,17 @@ function share(source) {
     if ((0, patch_js_1.can)(source, 'getConnection'))
         return (0, driver_pools_js_1.shareMysqlPool)(source, (0, library_internals_js_1.takesCallbacks)(source));
     return 'totalCount' in source && (0, patch_js_1.can)(source, 'connect') ? (0, driver_pools_js_1.sharePgPool)(source) : undefined;
+}
+const mariadbPools = new WeakSet();
+/** Lets the members of scopes check out from the source's pool. False if it has none. */
+function manage(source) {
+    if (!(0, patch_js_1.can)(source, 'getConnection', 'activeConnections'))
+        return poolOf(source) !== undefined;
+    // A pool of the package mariadb, which Prisma uses. Members need only its getConnection.
+    if (!mariadbPools.has(source))
+        (0, driver_pools_js_1.shareMysqlPool)(source, false);
+    mariadbPools.add(source);
+    return true;
 }
 /** Undefined if `source` is neither a pool nor a framework instance. */
 function poolOf(source) {

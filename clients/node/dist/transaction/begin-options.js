@@ -9,7 +9,7 @@ const protocols_js_1 = require("../values/protocols.js");
 /** @internal */
 exports.BEGIN_OPTIONS = {
     label: 'string', clientKey: 'string', timeoutMs: 'any', signal: 'object', protocol: 'string', connections: 'object',
-    traceparent: 'any', onePhase: 'boolean', isolation: 'string',
+    traceparent: 'any', onePhase: 'boolean', isolation: 'string', localFirst: 'boolean',
 };
 exports.DEFAULT_TIMEOUT_MS = 60_000;
 const NAME_BYTES_MAX = 128;

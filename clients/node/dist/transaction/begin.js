@@ -14,6 +14,7 @@ const time_js_1 = require("../values/time.js");
 const begin_calls_js_1 = require("./begin-calls.js");
 const begin_options_js_1 = require("./begin-options.js");
 const begin_plan_js_1 = require("./begin-plan.js");
+const promotion_js_1 = require("./promotion.js");
 const state_js_1 = require("./state.js");
 const transaction_js_1 = require("./transaction.js");
 exports.NO_ISOLATION = 'the coordinator is too old for isolation across databases: upgrade it';
@@ -21,7 +22,7 @@ function checkBegin(options) {
     (0, begin_options_js_1.checkBeginValues)(options);
     const request = (0, scope_js_1.findScope)(({ fate, servesRequest }) => servesRequest && !fate.ended);
     if (request)
-        throw (0, scope_js_1.nestedTransaction)(request);
+        throw (0, scope_js_1.nestedTransaction)(request.enlistments.fate.gtrid);
 }
 async function takeAll(links, connections, signal) {
     const taken = new Map();
@@ -40,6 +41,25 @@ async function takeAll(links, connections, signal) {
         throw error;
     }
 }
+let localTransactions = 0;
+async function beginLocally(links, options) {
+    const { connections = {}, timeoutMs = 0, signal } = options;
+    const fate = new state_js_1.State(`local-${++localTransactions}`, '', new time_js_1.Deadline(timeoutMs || Infinity), 'begun', signal);
+    fate.local = fate.enforcesDeadline = true;
+    const promotion = new promotion_js_1.Promotion(fate, links, { ...options });
+    const transaction = new transaction_js_1.Transaction(fate, links, new own_branches_js_1.OwnBranches(), undefined, promotion);
+    try {
+        for (const resource of Object.keys(connections).sort()) {
+            await transaction.enlistments.offer(resource, connections[resource]);
+        }
+        return transaction;
+    }
+    catch (thrown) {
+        const error = await transaction.giveUp(thrown);
+        await transaction.close();
+        throw error;
+    }
+}
 async function begin(links, options) {
     checkBegin(options);
     const { connections = {}, signal, protocol = '2pc', isolation } = options;
@@ -48,6 +68,9 @@ async function begin(links, options) {
             'level of one branch, and client.snapshot reads consistently');
     }
     signal?.throwIfAborted();
+    const global = Boolean(options.clientKey) || isolation !== undefined || protocol === '3pc';
+    if (links.testMode || (!global && (options.localFirst ?? links.localFirst)))
+        return beginLocally(links, options);
     const held = await takeAll(links, connections, signal);
     let obtained;
     try {

@@ -6,6 +6,8 @@ export declare class CommitHooks {
     readonly links: Links;
     constructor(fate: Fate, links: Links);
     add(hook: () => unknown): void;
+    /** `otherwise` is called if polling does not find a commit. */
+    addFirst(hook: () => unknown, otherwise: () => void): void;
     run(): Promise<void>;
     /** Polls for the outcome in the background, for a process that has not received it. */
     runWhenCommitted(): void;

@@ -3,6 +3,7 @@ Object.defineProperty(exports, "__esModule", { value: true });
 exports.CommitHooks = void 0;
 const messages_js_1 = require("../generated/messages.js");
 const errors_js_1 = require("../values/errors.js");
+const patch_js_1 = require("../values/patch.js");
 const scope_js_1 = require("../values/scope.js");
 const time_js_1 = require("../values/time.js");
 const warnings_js_1 = require("../values/warnings.js");
@@ -11,11 +12,17 @@ class CommitHooks {
     fate;
     links;
     #hooks = [];
+    #otherwise = patch_js_1.ignore;
     constructor(fate, links) {
         this.fate = fate;
         this.links = links;
     }
     add(hook) { this.#hooks.push(hook); }
+    /** `otherwise` is called if polling does not find a commit. */
+    addFirst(hook, otherwise) {
+        this.#hooks.unshift(hook);
+        this.#otherwise = otherwise;
+    }
     async run() {
         for (const hook of this.#hooks.splice(0)) {
             await (0, scope_js_1.outside)(hook).catch((error) => {
@@ -29,7 +36,7 @@ class CommitHooks {
             return;
         this.links.activity.poll(this.#poll()).catch((error) => {
             (0, warnings_js_1.warn)(`transaction ${this.fate.gtrid} is not known to have committed: its after-commit hooks did not run`, error);
-        });
+        }).finally(this.#otherwise);
     }
     async #poll() {
         const { fate: { gtrid, deadline }, links } = this;

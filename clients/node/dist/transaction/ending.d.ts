@@ -24,7 +24,7 @@ export declare class Ending {
     rollbackByCaller(): Promise<void>;
     giveUp(thrown: unknown): Promise<unknown>;
     /** Whether an error of the application or its framework stems from a transient failure of this transaction. */
-    causedByTransient(error: unknown): boolean;
+    causedByTransient(error: unknown, mayBeReplaced: boolean): boolean;
     /** The last step of a joined transaction: what it did may be committed by who began it. */
     leave(result: JoinResult): Promise<void>;
     close(): Promise<void>;

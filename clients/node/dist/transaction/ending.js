@@ -10,6 +10,7 @@ const patch_js_1 = require("../values/patch.js");
 const time_js_1 = require("../values/time.js");
 const warnings_js_1 = require("../values/warnings.js");
 const ending_calls_js_1 = require("./ending-calls.js");
+const local_ending_js_1 = require("./local-ending.js");
 const one_phase_js_1 = require("./one-phase.js");
 const verdict_js_1 = require("./verdict.js");
 function checkAcknowledge({ acknowledge }) {
@@ -26,6 +27,7 @@ class Ending {
     #committing;
     #calls;
     #onePhase;
+    #local;
     /** `join` is set if the coordinator tracks this join. */
     constructor(fate, links, own, join) {
         this.fate = fate;
@@ -34,6 +36,7 @@ class Ending {
         this.join = join;
         this.#calls = new ending_calls_js_1.EndingCalls(fate, links, own);
         this.#onePhase = new one_phase_js_1.OnePhaseCommit(fate, links, own, this.#calls);
+        this.#local = new local_ending_js_1.LocalEnding(fate, own);
     }
     /** Calls that come while one is under way share its answer. */
     async commit(options) {
@@ -91,7 +94,7 @@ class Ending {
         return this.#violation ?? (ours || refused || cancelled ? fate.abortedError(abort) : error);
     }
     /** Whether an error of the application or its framework stems from a transient failure of this transaction. */
-    causedByTransient(error) {
+    causedByTransient(error, mayBeReplaced) {
         const { doomed, final } = this.fate;
         if (error instanceof errors_js_1.AbortedError)
             return false;
@@ -102,7 +105,7 @@ class Ending {
         if (!(first instanceof errors_js_1.AssentError && this.fate.abortedError(abort).retryable))
             return false;
         // After a lost connection, a framework may throw the error of its own cleanup instead.
-        return first.branchCause === 'CONNECTION_LOST' || (0, driver_errors_js_1.causesOf)(error).some((cause) => (0, driver_errors_js_1.isSameError)(cause, first) || (0, driver_errors_js_1.isSameError)(cause, first.cause) || (0, driver_errors_js_1.isCopiedRefusal)(cause));
+        return mayBeReplaced || first.branchCause === 'CONNECTION_LOST' || (0, driver_errors_js_1.causesOf)(error).some((cause) => (0, driver_errors_js_1.isSameError)(cause, first) || (0, driver_errors_js_1.isSameError)(cause, first.cause) || (0, driver_errors_js_1.isCopiedRefusal)(cause));
     }
     /** The last step of a joined transaction: what it did may be committed by who began it. */
     async leave(result) {
@@ -151,7 +154,8 @@ class Ending {
         if (fate.origin === 'committed-before')
             return { ...outcome_js_1.UNKNOWN, outcome: 'COMMITTED' };
         this.#checkOwner();
-        const alone = fate.onePhase && !fate.commitSent ? await this.#onePhase.attempt() : undefined;
+        const alone = fate.local ? await this.#local.end() :
+            fate.onePhase && !fate.commitSent ? await this.#onePhase.attempt() : undefined;
         const outcome = alone ??
             await (fate.localCommitSent ? this.#onePhase.resolve(links.commitForMs) : this.#commitInTwoPhases(acknowledge));
         this.#keep(outcome);
@@ -187,6 +191,8 @@ class Ending {
         this.own.leave();
     }
     async #rollBack(forMs) {
+        if (this.fate.local)
+            return this.#local.end();
         if (this.fate.localCommitSent)
             return this.#onePhase.resolve(forMs);
         await this.own.abandon();
@@ -258,7 +264,8 @@ class Ending {
     }
     #unknown(why = '') {
         const { gtrid, signal } = this.fate;
-        const advice = this.#onePhase.unprovable ? 'check the data' : 'call client.outcomeOf(error.gtrid, {waitMs: 60000})';
+        const advice = this.#onePhase.unprovable || this.fate.local ? 'check the data' :
+            'call client.outcomeOf(error.gtrid, {waitMs: 60000})';
         return new errors_js_1.UnknownOutcomeError(`the outcome of transaction ${gtrid} is not known${why && `: ${why}`}. ` +
             `Do not repeat the work; ${advice}`, gtrid, signal.aborted ? signal.reason : undefined);
     }

@@ -1,11 +1,13 @@
-import { type Connectable } from '../branch/connections.js';
+import { Held, type Connectable } from '../branch/connections.js';
 import type { Guard } from '../branch/guards/guard.js';
+import type { Modes } from '../branch/guards/sql.js';
 import type { Links } from '../branch/links.js';
 import { OwnBranch } from '../branch/own-branch.js';
 import type { OwnBranches } from '../branch/own-branches.js';
 import type { EnlistOptions, Pool } from '../branch/pool.js';
 import { type Recipient } from '../drivers/borrower.js';
 import type { Operations } from './operations.js';
+import type { Promotion } from './promotion.js';
 import type { State } from './state.js';
 export declare function checkEnlistOptions(call: string, options: EnlistOptions): void;
 export declare class Enlistments {
@@ -15,6 +17,7 @@ export declare class Enlistments {
     readonly own: OwnBranches;
     readonly operations: Operations;
     readonly usesAgent: (resource: string) => boolean;
+    readonly promotion?: Promotion | undefined;
     readonly guards: Guard[];
     /** By connection: receives the calls that the transaction's function makes directly on it. */
     readonly recipients: Map<object, Recipient>;
@@ -25,7 +28,9 @@ export declare class Enlistments {
     servesRequest: boolean;
     /** The transaction's function has called commit itself and is still running: its connections work as usual. */
     suspended: boolean;
-    constructor(fate: State, links: Links, own: OwnBranches, operations: Operations, usesAgent: (resource: string) => boolean);
+    /** It is that of `client.scope`. */
+    hasMembers: boolean;
+    constructor(fate: State, links: Links, own: OwnBranches, operations: Operations, usesAgent: (resource: string) => boolean, promotion?: Promotion | undefined);
     has(resource: string): boolean;
     /** What `tx.connections` returns. */
     get connections(): Record<string, object>;
@@ -34,6 +39,10 @@ export declare class Enlistments {
     warnIfUnreached(): void;
     /** Offers a branch to the application. */
     add(branch: OwnBranch): void;
+    /** Adds the connection of a scope's member. Only its handle leads to it, never the asynchronous context. */
+    addMember(resource: string, held: Held, modes: Modes): OwnBranch;
+    /** For the option `connections` of a local transaction. The branch begins with its first statement, if it can. */
+    offer(resource: string, source: Connectable): Promise<void>;
     /** Enlists an attached pool at its first use. */
     branchOf(pool: Pool): Promise<OwnBranch>;
     enlist(resource: string, source: Connectable, options: EnlistOptions): Promise<OwnBranch>;

@@ -5,6 +5,7 @@ exports.checkEnlistOptions = checkEnlistOptions;
 // The connections and pools of one transaction. They are remembered after its end, so that late work is refused.
 const node_crypto_1 = require("node:crypto");
 const connections_js_1 = require("../branch/connections.js");
+const local_sql_js_1 = require("../branch/local-sql.js");
 const own_branch_js_1 = require("../branch/own-branch.js");
 const borrower_js_1 = require("../drivers/borrower.js");
 const driver_errors_js_1 = require("../drivers/driver-errors.js");
@@ -16,11 +17,15 @@ const scope_js_1 = require("../values/scope.js");
 const time_js_1 = require("../values/time.js");
 const warnings_js_1 = require("../values/warnings.js");
 const begin_again_js_1 = require("./begin-again.js");
+const begin_options_js_1 = require("./begin-options.js");
 const OPTIONS = { role: 'string', isolation: 'string', readOnly: 'boolean' };
 function checkEnlistOptions(call, options) {
     (0, options_js_1.checkOptions)(call, options, OPTIONS);
     (0, options_js_1.checkIsolation)(options.isolation);
 }
+const secondBranch = (resource) => (0, errors_js_1.invalid)(`${resource} already has a branch: two branches in one ` +
+    "database don't see each other's changes, and may wait for each other; use one pool, one connection or tx.execute " +
+    'for all its statements');
 const warned = new WeakSet();
 class Enlistments {
     fate;
@@ -28,6 +33,7 @@ class Enlistments {
     own;
     operations;
     usesAgent;
+    promotion;
     guards = [];
     /** By connection: receives the calls that the transaction's function makes directly on it. */
     recipients = new Map();
@@ -38,15 +44,18 @@ class Enlistments {
     servesRequest = false;
     /** The transaction's function has called commit itself and is still running: its connections work as usual. */
     suspended = false;
+    /** It is that of `client.scope`. */
+    hasMembers = false;
     #lent = new Map();
     #resources = new Set();
     #firstRegistration;
-    constructor(fate, links, own, operations, usesAgent) {
+    constructor(fate, links, own, operations, usesAgent, promotion) {
         this.fate = fate;
         this.links = links;
         this.own = own;
         this.operations = operations;
         this.usesAgent = usesAgent;
+        this.promotion = promotion;
     }
     has(resource) { return this.#resources.has(resource); }
     /** What `tx.connections` returns. */
@@ -82,6 +91,30 @@ class Enlistments {
         if (held.pool && !this.pools.has(held.pool))
             this.pools.set(held.pool, Promise.resolve(branch));
     }
+    /** Adds the connection of a scope's member. Only its handle leads to it, never the asynchronous context. */
+    addMember(resource, held, modes) {
+        const branch = new own_branch_js_1.OwnBranch(this.fate, resource, this.#registerLate, held, this.#finisher);
+        branch.native = true;
+        branch.setModes(modes);
+        if (this.has(resource) || this.usesAgent(resource))
+            this.fate.doom('CLIENT_ROLLBACK', secondBranch(resource));
+        this.#resources.add(resource);
+        this.own.add(branch);
+        this.guards.push(branch.guard);
+        branch.admit();
+        return branch;
+    }
+    /** For the option `connections` of a local transaction. The branch begins with its first statement, if it can. */
+    async offer(resource, source) {
+        const pool = this.links.poolOf(source);
+        const held = await this.#take(resource, source, pool);
+        const branch = new own_branch_js_1.OwnBranch(this.fate, resource, this.#registerLate, held, 'APP', pool?.attachments.get(this.links)?.options);
+        this.own.add(branch);
+        await branch.open();
+        this.add(branch);
+        if (branch.failure)
+            throw branch.failure.error;
+    }
     /** Enlists an attached pool at its first use. */
     branchOf(pool) {
         const enlisted = this.pools.get(pool);
@@ -93,7 +126,8 @@ class Enlistments {
             (0, scope_js_1.findScope)((one) => one.fate.gtrid !== fate.gtrid && !one.fate.ended);
         if (attached && !outer)
             return this.#start(attached.resource, pool, pool, attached.options);
-        return this.operations.run('a checkout', () => Promise.reject(outer ? (0, scope_js_1.nestedTransaction)(outer) :
+        return this.operations.run('a checkout', () => Promise.reject(outer ?
+            (0, scope_js_1.nestedTransaction)(outer.enlistments.fate.gtrid) :
             (0, errors_js_1.invalid)('this pool is attached to another Client: share one Client, or wrap the call in outside()')));
     }
     enlist(resource, source, options) {
@@ -119,26 +153,48 @@ class Enlistments {
             this.pools.set(pool, branch);
         return branch;
     }
-    async #enlist(resource, source, pool, options) {
-        const { fate } = this;
+    async #take(resource, source, pool) {
+        const { fate, promotion } = this;
         fate.checkTakesWork();
-        if (this.has(resource) || this.usesAgent(resource)) {
-            throw (0, errors_js_1.invalid)(`${resource} already has a branch: two branches in one database don't see each other's ` +
-                'changes, and may wait for each other; use one pool, one connection or tx.execute for all its statements');
-        }
+        if (promotion)
+            (0, local_sql_js_1.checkResourceName)(resource);
+        if (this.has(resource) || this.usesAgent(resource))
+            throw secondBranch(resource);
         this.#resources.add(resource);
-        const held = await connections_js_1.Held.take(resource, source, pool, fate.deadline.left, fate.signal).catch((error) => {
+        // Without a limit, two transactions could wait for each other's pools forever.
+        const waitMs = fate.deadline.left === Infinity ? begin_options_js_1.DEFAULT_TIMEOUT_MS : fate.deadline.left;
+        return connections_js_1.Held.take(resource, source, pool, waitMs, fate.signal, promotion && 'later').catch((error) => {
             const lost = (0, driver_errors_js_1.causesOf)(error).find(driver_errors_js_1.isTransientConnectError);
             const place = { gtrid: fate.gtrid, resource };
             if (lost)
                 fate.doom('BRANCH_VOTED_NO', (0, driver_errors_js_1.driverFailure)('connecting', lost, place, 'CONNECT'));
             throw error;
         });
-        // A joined service does not receive the outcome.
-        const finisher = fate.origin === 'joined' ? 'AGENT' : 'APP';
+    }
+    /** A joined service does not receive the outcome. */
+    get #finisher() { return this.fate.origin === 'joined' ? 'AGENT' : 'APP'; }
+    #registerLate = async (branch) => {
+        const { fate } = this;
+        const { resource, held, modes } = branch;
+        try {
+            if (await this.promotion?.keepsLocal(branch))
+                return undefined;
+            await held.identify(fate.deadline.left, fate.signal);
+            const registered = await this.#register(resource, held, this.#finisher, modes);
+            fate.checkTakesWork();
+            return registered;
+        }
+        catch (error) {
+            throw error instanceof time_js_1.Interrupted ? error.reason : error;
+        }
+    };
+    async #enlist(resource, source, pool, options) {
+        const { fate } = this;
+        const held = await this.#take(resource, source, pool);
+        const finisher = this.#finisher;
         let branch;
         try {
-            const registered = await this.#register(resource, held, finisher, options);
+            const registered = this.promotion ? this.#registerLate : await this.#register(resource, held, finisher, options);
             fate.checkTakesWork();
             branch = new own_branch_js_1.OwnBranch(fate, resource, registered, held, finisher, options);
         }

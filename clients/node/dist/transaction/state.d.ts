@@ -15,6 +15,8 @@ export declare class State extends Fate {
     hasOtherWork: boolean;
     /** The coordinator's deadline is later than `deadline`, so this client enforces that one. */
     enforcesDeadline: boolean;
+    /** No coordinator knows it, and `gtrid` is only a label for messages. */
+    local: boolean;
     /** Once it is known. */
     final: Outcome | undefined;
     /** Makes it stand for a transaction that this client has begun. */

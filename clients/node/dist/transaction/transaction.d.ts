@@ -24,11 +24,14 @@ export declare class Transaction<Own extends Connections = Connections> {
     #private;
     /** The global transaction ID. Store it before the commit if another process may have to query the outcome. */
     get gtrid(): string;
+    /** Makes a local transaction global, so that `gtrid`, `context` and `headers` can be read. A second database does
+     * so by itself. If it fails, the transaction can only roll back. */
+    promote(): Promise<void>;
     /** The W3C Trace Context header for child spans. Empty if the transaction began without one. */
     get traceparent(): string;
     /** A transaction with this `clientKey` has already committed: there is nothing to do. */
     get alreadyCommitted(): boolean;
-    /** The time left until the transaction times out and is rolled back. */
+    /** The time left until the transaction times out and is rolled back. Infinity while it has no timeout. */
     get remainingMs(): number;
     /** The value of the header `assent-transaction`, which a called service passes to `client.join`. With an access
      * policy it contains a secret: don't log it. */

@@ -11,6 +11,7 @@ const options_js_1 = require("../values/options.js");
 const rows_js_1 = require("../values/rows.js");
 const scope_js_1 = require("../values/scope.js");
 const timers_js_1 = require("../values/timers.js");
+const begin_options_js_1 = require("./begin-options.js");
 const commit_hooks_js_1 = require("./commit-hooks.js");
 const ending_js_1 = require("./ending.js");
 const enlistments_js_1 = require("./enlistments.js");
@@ -28,23 +29,40 @@ class Transaction {
     #fate;
     #links;
     #operations;
-    #hooks;
+    #promotion;
+    /** @internal */
+    hooks;
     #runningFunctions = 0;
     /** @internal */
     enlistments;
     /** @internal */
-    constructor(fate, links, own, join) {
+    constructor(fate, links, own, join, promotion) {
         this.#fate = fate;
         this.#links = links;
         this.#ending = new ending_js_1.Ending(fate, links, own, join);
         this.#operations = new operations_js_1.Operations(fate);
-        this.#hooks = new commit_hooks_js_1.CommitHooks(fate, links);
-        this.enlistments = new enlistments_js_1.Enlistments(fate, links, own, this.#operations, (resource) => this.#branches.has(resource));
+        this.hooks = new commit_hooks_js_1.CommitHooks(fate, links);
+        this.#promotion = promotion;
+        this.enlistments =
+            new enlistments_js_1.Enlistments(fate, links, own, this.#operations, (resource) => this.#branches.has(resource), promotion);
     }
     /** The global transaction ID. Store it before the commit if another process may have to query the outcome. */
     get gtrid() {
+        if (this.#promotion?.done === false) {
+            throw (0, errors_js_1.invalid)('this transaction is still local, and has no gtrid or context: await tx.promote() first');
+        }
         this.#fate.pinned = true;
-        return this.#fate.gtrid;
+        return this.#links.testMode ? context_js_1.TEST_GTRID : this.#fate.gtrid;
+    }
+    /** Makes a local transaction global, so that `gtrid`, `context` and `headers` can be read. A second database does
+     * so by itself. If it fails, the transaction can only roll back. */
+    promote() {
+        return this.#operations.run('tx.promote', async () => {
+            if (this.#links.testMode && this.#promotion)
+                this.#promotion.done = true;
+            else
+                await this.#promotion?.run();
+        });
     }
     /** The W3C Trace Context header for child spans. Empty if the transaction began without one. */
     get traceparent() {
@@ -55,13 +73,14 @@ class Transaction {
     }
     /** A transaction with this `clientKey` has already committed: there is nothing to do. */
     get alreadyCommitted() { return this.#fate.origin === 'committed-before'; }
-    /** The time left until the transaction times out and is rolled back. */
+    /** The time left until the transaction times out and is rolled back. Infinity while it has no timeout. */
     get remainingMs() { return this.#fate.deadline.left; }
     /** The value of the header `assent-transaction`, which a called service passes to `client.join`. With an access
      * policy it contains a secret: don't log it. */
     get context() {
         this.#fate.noteOtherWork();
-        return (0, context_js_1.writeContext)({ gtrid: this.gtrid, remainingMs: this.remainingMs, token: this.#fate.token });
+        const remainingMs = this.remainingMs === Infinity ? begin_options_js_1.DEFAULT_TIMEOUT_MS : this.remainingMs;
+        return (0, context_js_1.writeContext)({ gtrid: this.gtrid, remainingMs, token: this.#fate.token });
     }
     get headers() { return { [context_js_1.TRANSACTION_HEADER]: this.context }; }
     /** The enlisted connections by resource, including those checked out from pools. */
@@ -97,6 +116,8 @@ class Transaction {
     /** Opens a branch with options. Call it before the first statement on the resource. */
     open(resource, options) {
         return this.#operations.run(`opening ${resource}`, async () => {
+            if (this.#promotion)
+                await this.#promotion.run();
             if (this.#branches.has(resource)) {
                 throw (0, errors_js_1.invalid)(`${resource} is already open in this transaction: call open before the first statement`);
             }
@@ -114,6 +135,8 @@ class Transaction {
     lock(name, options = {}) {
         return this.#operations.run('a request for a named lock', async () => {
             this.#fate.checkTakesWork();
+            if (this.#promotion)
+                await this.#promotion.run();
             this.#fate.noteOtherWork();
             // The previous transaction holds its locks until its branches are reported.
             await this.#links.reports.flush();
@@ -125,7 +148,7 @@ class Transaction {
         if (typeof hook !== 'function')
             throw (0, errors_js_1.invalid)(`afterCommit: the hook is of type ${typeof hook}; pass a function`);
         this.#fate.checkTakesWork();
-        this.#hooks.add(hook);
+        this.hooks.add(hook);
     }
     /** For `client.begin`: pools and frameworks that `work` uses take part in this transaction. If `work` throws, the
      * transaction can only roll back. */
@@ -147,7 +170,7 @@ class Transaction {
     }
     /** Prevents the commit, regardless of later calls. */
     async rollbackOnly(why) {
-        this.#fate.doom('CLIENT_ROLLBACK', new errors_js_1.AssentError('ABORTED', why, { gtrid: this.gtrid }));
+        this.#fate.doom('CLIENT_ROLLBACK', new errors_js_1.AssentError('ABORTED', why, { gtrid: this.#fate.gtrid }));
         // Who began it may not hear of it otherwise.
         if (this.#fate.origin === 'joined')
             await this.#ending.rollback();
@@ -157,22 +180,24 @@ class Transaction {
     async commit(options = {}) {
         (0, options_js_1.checkOptions)('commit', options, { acknowledge: 'string' });
         (0, ending_js_1.checkAcknowledge)(options);
+        this.#refuseInScope('commit');
         return this.#links.activity.run(this.remainingMs + this.#links.commitForMs, () => this.#commit(options));
     }
     async #commit(options) {
         if (this.#fate.origin !== 'joined')
             await this.#endWork();
         const outcome = await this.#ending.commit(options).catch((error) => {
-            if (error instanceof errors_js_1.UnknownOutcomeError)
-                this.#hooks.runWhenCommitted();
+            if (error instanceof errors_js_1.UnknownOutcomeError && !this.#fate.local)
+                this.hooks.runWhenCommitted();
             throw error;
         });
         this.enlistments.suspended = this.#runningFunctions > 0;
-        await this.#hooks.run();
+        await this.hooks.run();
         return outcome;
     }
     /** Cancels running calls and rolls back. */
     async rollback() {
+        this.#refuseInScope('rollback');
         this.enlistments.warnIfUnreached();
         await this.#ending.rollbackByCaller();
     }
@@ -184,16 +209,31 @@ class Transaction {
     /** @internal The function of the transaction threw: rolls back, and answers what to throw. */
     giveUp(error) { return this.#ending.giveUp(error); }
     /** @internal */
-    causedByTransient(error) { return this.#ending.causedByTransient(error); }
+    causedByTransient(error) {
+        // Prisma replaces the driver's error with one of its own.
+        return this.#ending.causedByTransient(error, this.enlistments.hasMembers);
+    }
+    /** @internal For the test mode, in which frameworks commit by themselves. */
+    checkMayCommit() {
+        this.#fate.signal.throwIfAborted();
+        if (this.remainingMs === 0)
+            this.#fate.expire();
+        this.#fate.checkTakesWork();
+    }
+    #refuseInScope(method) {
+        if (!this.enlistments.hasMembers || this.#runningFunctions === 0)
+            return;
+        throw (0, errors_js_1.invalid)(`tx.${method} is refused inside client.scope: return from the function to commit, or throw`);
+    }
     /** @internal The last step of a joined transaction. */
     async leave(result) {
         await this.#endWork();
         await this.#ending.leave(result).catch((error) => {
             if (error instanceof errors_js_1.UnknownOutcomeError)
-                this.#hooks.runWhenCommitted();
+                this.hooks.runWhenCommitted();
             throw error;
         });
-        this.#hooks.runWhenCommitted();
+        this.hooks.runWhenCommitted();
     }
     /** Stops accepting work, and prevents the commit if any has failed or is unfinished. */
     async #endWork() {
@@ -222,6 +262,8 @@ class Transaction {
         this.#fate.ended = true;
     }
     async #execute(resource, statements, { keepOnError, last = false }) {
+        if (this.#promotion)
+            await this.#promotion.run();
         const results = await this.#branch(resource).run(statements.map(({ sql, parameters = [] }) => ({ sql, parameters, keepOnError })), last);
         return results.map((result, index) => {
             const count = result.columns.length > 0 ? result.rows.length : Number(result.rowsAffected);
@@ -234,6 +276,8 @@ class Transaction {
     }
     async *#rows(resource, sql, parameters, extra, onMore) {
         (0, options_js_1.checkNoMore)('tx.stream(resource, sql, [parameters])', extra);
+        if (this.#promotion)
+            await this.#promotion.run();
         let columns, read;
         for await (const part of this.#branch(resource).stream({ sql, parameters })) {
             if (part.columns !== columns || !read)

@@ -38,6 +38,8 @@ export declare class Coordinators {
     severalGroups: boolean;
     /** Counts the signs that a leader may have been lost, and its transactions with it. */
     disruptions: number;
+    /** A promotion has found no leader, and no call has succeeded since. */
+    leaderless: boolean;
     constructor(endpoints: readonly string[], tls: TlsOptions | undefined, tryTimeoutMs: number);
     /** Calls until the answer is settled, a failure may not be repeated, or patience ends; then answers
      * the last failure. At least one try is made. Rejects with Interrupted alone. */

@@ -42,6 +42,8 @@ class Coordinators {
     severalGroups = false;
     /** Counts the signs that a leader may have been lost, and its transactions with it. */
     disruptions = 0;
+    /** A promotion has found no leader, and no call has succeeded since. */
+    leaderless = false;
     constructor(endpoints, tls, tryTimeoutMs) {
         this.tls = tls;
         this.tryTimeoutMs = tryTimeoutMs;
@@ -74,6 +76,7 @@ class Coordinators {
                     throw NOT_DIALLED;
                 const reply = await node.call(method, bytes, { timeoutMs, signal, headers });
                 this.#avoided.delete(node);
+                this.leaderless = false;
                 this.#remember(group, node);
                 if (settled(reply))
                     return { reply, endpoint: node.endpoint };

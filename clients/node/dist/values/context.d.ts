@@ -1,5 +1,7 @@
 /** The header, or the key of gRPC's metadata, that carries it. */
 export declare const TRANSACTION_HEADER = "assent-transaction";
+/** Stands for the gtrid in the test mode. No coordinator accepts it. */
+export declare const TEST_GTRID = "test-mode";
 export interface Context {
     readonly gtrid: string;
     readonly remainingMs: number;

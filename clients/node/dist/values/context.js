@@ -1,12 +1,14 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
-exports.writeContext = exports.TRANSACTION_HEADER = void 0;
+exports.writeContext = exports.TEST_GTRID = exports.TRANSACTION_HEADER = void 0;
 exports.readContext = readContext;
 // The text by which a transaction is passed on to another service, as the value of a header or of gRPC
 // metadata: "<gtrid>;remaining-ms=<number>", followed by ";token=<token>" if the cluster has an access policy.
 const errors_js_1 = require("./errors.js");
 /** The header, or the key of gRPC's metadata, that carries it. */
 exports.TRANSACTION_HEADER = 'assent-transaction';
+/** Stands for the gtrid in the test mode. No coordinator accepts it. */
+exports.TEST_GTRID = 'test-mode';
 const BYTES_MAX = 256;
 const REMAINING_MAX_MS = 24 * 3_600_000;
 const writeContext = ({ gtrid, remainingMs, token }) => `${gtrid};remaining-ms=${remainingMs}${token && `;token=${token}`}`;

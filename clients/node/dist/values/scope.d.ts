@@ -9,13 +9,14 @@ export interface ScopeOwner {
 }
 export interface Scope<Owner extends ScopeOwner = ScopeOwner> {
     readonly tx: {
-        readonly gtrid: string;
         afterCommit(hook: () => unknown): void;
     };
     readonly enlistments: Owner;
     readonly parent: Scope | undefined;
     /** Outermost first. */
     readonly localCalls: readonly LocalCall[];
+    /** The member of `client.scope` whose framework is checking out its connection. */
+    readonly opening?: object;
 }
 /** A call that `client.close` waits for. */
 export interface Task {
@@ -31,9 +32,10 @@ export declare const currentTask: () => Task | undefined;
 export declare const inTask: <T>(task: Task, work: () => T) => T;
 export declare const inScope: <T>(tx: Scope["tx"], enlistments: ScopeOwner, work: () => T) => T;
 export declare function inLocalCall<T>(work: () => T): T;
+export declare function opening<T>(member: object, work: () => T): T;
 /** The innermost enclosing scope that matches. */
 export declare function findScope<Owner extends ScopeOwner>(matches: (owner: Owner) => boolean): Scope<Owner> | undefined;
-export declare const nestedTransaction: ({ tx }: Scope) => Error;
+export declare const nestedTransaction: (gtrid: string) => Error;
 /** A socket keeps the scope in which it was opened, so pools must always be called through this function. */
 export declare const unscoped: <T>(work: () => T) => T;
 /** Runs `work` outside the current transaction: its statements use other connections and commit independently. */

@@ -2,6 +2,7 @@
 Object.defineProperty(exports, "__esModule", { value: true });
 exports.outside = exports.unscoped = exports.nestedTransaction = exports.inScope = exports.inTask = exports.currentTask = exports.currentScope = void 0;
 exports.inLocalCall = inLocalCall;
+exports.opening = opening;
 exports.findScope = findScope;
 // Tracks the transaction that the running code belongs to, across promises, timers and callbacks.
 const node_async_hooks_1 = require("node:async_hooks");
@@ -21,6 +22,10 @@ function inLocalCall(work) {
     const scope = (0, exports.currentScope)();
     return scope ? enter({ ...scope, localCalls: [...scope.localCalls, {}] }, work) : work();
 }
+function opening(member, work) {
+    const scope = (0, exports.currentScope)();
+    return enter(scope && { ...scope, opening: member }, work);
+}
 /** The innermost enclosing scope that matches. */
 function findScope(matches) {
     let scope = (0, exports.currentScope)();
@@ -28,8 +33,8 @@ function findScope(matches) {
         scope = scope.parent;
     return scope;
 }
-const nestedTransaction = ({ tx }) => (0, errors_js_1.invalid)('a transaction that begins inside transaction ' +
-    `${tx.gtrid} would commit independently of it: work in currentTransaction(), or wrap the call in outside()`);
+const nestedTransaction = (gtrid) => (0, errors_js_1.invalid)('a transaction that begins inside transaction ' +
+    `${gtrid} would commit independently of it: work in currentTransaction(), or wrap the call in outside()`);
 exports.nestedTransaction = nestedTransaction;
 /** A socket keeps the scope in which it was opened, so pools must always be called through this function. */
 const unscoped = (work) => storage.run(undefined, work);

@@ -41,12 +41,21 @@ export interface OutcomeOptions {
 
 const CLOSE_WAIT_MS = 2000;
 
-const TRANSACTION_OPTIONS: OptionTypes<TransactionOptions> = {...BEGIN_OPTIONS, attempts: 'any', acknowledge: 'string'};
+/** @internal */
+export const TRANSACTION_OPTIONS: OptionTypes<TransactionOptions> =
+  {...BEGIN_OPTIONS, attempts: 'any', acknowledge: 'string'};
 const RUN_OPTIONS: OptionTypes<RunOptions> = {...BEGIN_OPTIONS, retryForMs: 'any', acknowledge: 'string'};
 
 const abortPasses = (error: unknown): boolean => error instanceof AbortedError && error.retryable;
 
 type Work<Own extends Connections, T> = (tx: Transaction<Own>) => T | PromiseLike<T>;
+
+/** @internal The application's part of one attempt. */
+export interface Attempt<Own extends Connections, T> {
+  readonly work: Work<Own, T>;
+  /** Called after the transaction has ended. */
+  readonly finish?: (run: Run<T>) => Promise<Run<T>>;
+}
 
 function splitArguments<Options extends BeginOptions<Own>, Own extends Connections, T>(method: string,
   first: Options | Work<Own, T>, second: Work<Own, T> | undefined, extra: unknown[]):
@@ -76,12 +85,18 @@ export abstract class CoreClient {
     ...extra: unknown[]): Promise<T | undefined> {
     const [options = {}, work] = splitArguments('transaction', first, second, extra);
     checkOptions('transaction', options, TRANSACTION_OPTIONS);
+    return this.attempt(options, () => ({work}));
+  }
+
+  /** @internal Makes at most `attempts` attempts. */
+  protected attempt<T, Own extends Connections>(options: TransactionOptions<Own>, next: () => Attempt<Own, T>):
+    Promise<T | undefined> {
     checkAcknowledge(options);
     if (!((options.attempts ?? 1) >= 0)) {
       throw invalid(`attempts is ${String(options.attempts)}: pass a count, such as 3`);
     }
     let left = options.attempts ?? 1;
-    return this.#repeat(options, work, ({passes}) => left-- > 1 && passes);
+    return this.#repeat(options, next, ({passes}) => left-- > 1 && passes);
   }
 
   /** As `transaction`, but retries after transient errors for `retryForMs`, which outlasts a database switchover. */
@@ -96,7 +111,7 @@ export abstract class CoreClient {
     checkAcknowledge(options);
     const {connections = {}} = options;
     const giveUp = retryDeadline(options);
-    return this.#repeat(options, work, ({error, passes, notBegun}) =>
+    return this.#repeat(options, () => ({work}), ({error, passes, notBegun}) =>
       (passes || (notBegun === true && error instanceof AssentError && error.retryable)) && giveUp.left > 0 &&
       !Object.values<object>(connections).some((source) => closedConnections.has(source)));
   }
@@ -110,6 +125,7 @@ export abstract class CoreClient {
   async batch<Row>(statements: readonly ResourceStatement[], options: BatchOptions = {}, ...extra: unknown[]):
     Promise<Result<Row>[] | undefined> {
     checkNoMore('client.batch([statements], options)', extra);
+    this.#links.needsCluster('client.batch');
     return this.#admitted.track(() => this.#batch<Row>(statements, options));
   }
 
@@ -128,10 +144,15 @@ export abstract class CoreClient {
     return this.#links.activity;
   }
 
-  #repeat<T, Own extends Connections>(options: TransactionOptions<Own>, work: Work<Own, T>,
+  #repeat<T, Own extends Connections>(options: TransactionOptions<Own>, next: () => Attempt<Own, T>,
     mayRetry: (failed: FailedRun) => boolean): Promise<T | undefined> {
     const activity = this.#admitted;
-    return activity.run(DEFAULT_TIMEOUT_MS, (task) => repeat(() => this.#run(task, options, work), options.signal,
+    const once = (task: Task): Promise<Run<T>> => {
+      const {work, finish} = next();
+      const run = this.#run(task, options, work);
+      return finish ? run.then(finish) : run;
+    };
+    return activity.run(DEFAULT_TIMEOUT_MS, (task) => repeat(() => once(task), options.signal,
       (failed) => !activity.closed.aborted && mayRetry(failed)));
   }
 
@@ -141,7 +162,7 @@ export abstract class CoreClient {
     try {
       tx = await begin(this.#links, options);
       if (tx.alreadyCommitted) return {result: undefined};
-      task.deadline = new Deadline(tx.remainingMs + DEADLINE_SLACK_MS);
+      if (tx.remainingMs < Infinity) task.deadline = new Deadline(tx.remainingMs + DEADLINE_SLACK_MS);
       let result: T;
       try {
         result = await tx.runFunction(work);
@@ -179,6 +200,7 @@ export abstract class CoreClient {
   async snapshot<T>(resources: readonly string[], work: (view: Snapshot) => T | PromiseLike<T>,
     options: SnapshotOptions = {}, ...extra: never[]): Promise<T> {
     checkNoMore('client.snapshot([resources], work, options)', extra);
+    this.#links.needsCluster('client.snapshot');
     return this.#admitted.run(Infinity, (task) => snapshot(this.#links, task, resources, work, options));
   }
 
@@ -193,12 +215,14 @@ export abstract class CoreClient {
   /** Takes a named lock for this process. Inside a transaction, use `tx.lock`. */
   async lock(name: string, options: LockOptions = {}, ...extra: never[]): Promise<NamedLock> {
     checkNoMore('const lock = await client.lock(name, options)', extra);
+    this.#links.needsCluster('client.lock');
     this.#links.activity.admit();
     return NamedLock.acquire(this.#links, name, options);
   }
 
   /** Runs a read-only query on several databases, as `assentctl ask` does. Rejects unless all of them answer. */
   async ask<Row = AnyRow>(sql: string, options: AskOptions = {}): Promise<AskResult<Row>> {
+    this.#links.needsCluster('client.ask');
     return this.#admitted.track(() => ask<Row>(this.#links, sql, options));
   }
 
@@ -206,6 +230,7 @@ export abstract class CoreClient {
    * the coordinator is ABORTED at its deadline. */
   async outcomeOf(gtrid: string, options: OutcomeOptions = {}): Promise<Outcome> {
     checkOptions('outcomeOf', options, {waitMs: 'any', signal: 'object'});
+    this.#links.needsCluster('client.outcomeOf');
     if (this.#links.activity.closed.aborted) throw clientClosed();
     const {waitMs = 0, signal} = options;
     const {coordinators, beginForMs, reports} = this.#links;

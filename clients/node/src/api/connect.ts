@@ -13,9 +13,10 @@ import {REPORT_FOR_MS, Reports} from '../transport/reports.js';
 import {checkTls, tlsFromEnvironment, type TlsOptions} from '../transport/tls.js';
 import {Activity} from '../values/activity.js';
 import type {DateForm} from '../values/dates.js';
-import {invalid} from '../values/errors.js';
+import {AssentError, invalid} from '../values/errors.js';
 import {checkOptions, type OptionTypes} from '../values/options.js';
 import {Deadline} from '../values/time.js';
+import {warn} from '../values/warnings.js';
 
 export interface ClientOptions {
   /** All nodes, `host:port`; the client finds the leader. Default: ASSENT_COORDINATORS, or 127.0.0.1:7400. */
@@ -35,6 +36,12 @@ export interface ClientOptions {
   executeForMs?: number;
   /** The default of the transactions' option `onePhase`. */
   onePhase?: boolean;
+  /** The default of the transactions' option `localFirst`. `client.scope` is always local first. */
+  localFirst?: boolean;
+  /** How long a promotion waits for a leader, while its transaction holds a connection and locks. Default: 2 s. */
+  promoteForMs?: number;
+  /** For unit tests without a cluster: the databases commit one after another, which is not atomic. */
+  testMode?: boolean;
 }
 
 // The longest wait for one answer. Commit may take prepare_timeout and apply_wait of the coordinator: 10 s and 5 s.
@@ -42,17 +49,17 @@ const TRY_TIMEOUT_MS = 20_000;
 
 const CLIENT_OPTIONS: OptionTypes<ClientOptions> = {
   coordinators: 'any', agents: 'any', tls: 'any', dates: 'any', beginForMs: 'any', commitForMs: 'any',
-  executeForMs: 'any', onePhase: 'boolean',
+  executeForMs: 'any', onePhase: 'boolean', localFirst: 'boolean', promoteForMs: 'any', testMode: 'boolean',
 };
 
 /** @internal */
 export function connect(options: ClientOptions, poolOf: PoolOf): Links {
   checkOptions('Client', options, CLIENT_OPTIONS);
-  const {coordinators: nodes, agents, tls, dates = 'local'} = options;
+  const {coordinators: nodes, agents, tls, dates = 'local', testMode = false} = options;
   if (!['local', 'utc', 'text'].includes(dates)) {
     throw invalid(`dates is ${JSON.stringify(dates)}: pass 'local', 'utc' or 'text'`);
   }
-  const ms = (name: 'beginForMs' | 'commitForMs' | 'executeForMs', byDefault: number): number => {
+  const ms = (name: 'beginForMs' | 'commitForMs' | 'executeForMs' | 'promoteForMs', byDefault: number): number => {
     const value = options[name] ?? byDefault;
     if (value >= 0 && Number.isFinite(value)) return value;
     throw invalid(`${name} is ${value}: pass milliseconds, such as ${byDefault}`);
@@ -64,6 +71,7 @@ export function connect(options: ClientOptions, poolOf: PoolOf): Links {
   const coordinators = new Coordinators(coordinatorAddresses(nodes), inherited ?? tls, TRY_TIMEOUT_MS);
   const reports = new Reports(coordinators);
   const ahead = new BegunAhead(coordinators, (unused) => discard(coordinators, unused));
+  if (testMode) warn('Assent is in test mode: transactions commit one database after another, and are not atomic');
   return {
     coordinators,
     agents: new Agents(agents, agentTls, ms('executeForMs', 5000),
@@ -80,6 +88,14 @@ export function connect(options: ClientOptions, poolOf: PoolOf): Links {
     poolOf,
     dates,
     onePhase: options.onePhase,
+    localFirst: options.localFirst ?? false,
+    testMode,
+    needsCluster: (what) => {
+      if (!testMode) return;
+      throw new AssentError('UNSUPPORTED', `${what} needs a cluster, and the client is in test mode: run this test ` +
+        'against `assentctl dev`');
+    },
+    promoteForMs: ms('promoteForMs', 2000),
     beginForMs: ms('beginForMs', 10_000),
     commitForMs: ms('commitForMs', 30_000),
   };

@@ -5,6 +5,8 @@ import {checkConnections, type Connections} from '../branch/connections.js';
 import type {Links} from '../branch/links.js';
 import {OwnBranches} from '../branch/own-branches.js';
 import type {StartJoinReply} from '../generated/messages.js';
+import type {BeginOptions} from '../transaction/begin-options.js';
+import {begin} from '../transaction/begin.js';
 import {JoinCalls, type JoinResult} from '../transaction/join-calls.js';
 import {State} from '../transaction/state.js';
 import {Transaction} from '../transaction/transaction.js';
@@ -12,7 +14,7 @@ import {DEADLINE_SLACK_MS} from '../transport/agents.js';
 import {readContext} from '../values/context.js';
 import {AssentError, invalid} from '../values/errors.js';
 import {checkOptions, type OptionTypes} from '../values/options.js';
-import type {Task} from '../values/scope.js';
+import {outside, type Task} from '../values/scope.js';
 import {Deadline, rethrowInterrupted} from '../values/time.js';
 
 export interface JoinOptions<Own extends Connections = Connections> {
@@ -49,6 +51,22 @@ function restore({result}: StartJoinReply, gtrid: string, key = ''): unknown {
   }
 }
 
+/** In the test mode, a join commits by itself. */
+async function runAlone<T, Own extends Connections>(links: Links, work: (tx: Transaction<Own>) => T | PromiseLike<T>,
+  options: BeginOptions<Own>): Promise<T> {
+  const tx = await begin(links, options);
+  try {
+    await tx.promote();
+    const result = await tx.runFunction(work);
+    await tx.commit();
+    return result;
+  } catch (error) {
+    throw await tx.giveUp(error);
+  } finally {
+    await tx.close();
+  }
+}
+
 async function runJoin<T, Own extends Connections>(links: Links, task: Task, context: unknown,
   work: (tx: Transaction<Own>) => T | PromiseLike<T>, options: JoinOptions<Own>): Promise<T> {
   if (typeof work !== 'function') throw invalid('misplaced argument: write client.join(context, work, options)');
@@ -57,6 +75,7 @@ async function runJoin<T, Own extends Connections>(links: Links, task: Task, con
   checkConnections(connections);
   if (key === '') throw invalid('the idempotency key is empty: pass a key that identifies the request, or none');
   const {gtrid, remainingMs, token} = readContext(context);
+  if (links.testMode) return outside(() => runAlone(links, work, {connections, signal}));
   const fate = new State(gtrid, token, new Deadline(remainingMs), 'joined', signal);
   const calls = new JoinCalls(fate, links);
   const started = await calls.start({key: key ?? '', fingerprint, label}).catch((error: unknown) => {

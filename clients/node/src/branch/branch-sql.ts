@@ -9,6 +9,8 @@ import {legacySteps} from './legacy-steps.js';
 export interface Registered {
   readonly gid: string;
   readonly kind: string;
+  /** MariaDB and MySQL: the XA name of a transaction that has begun as a local one. */
+  readonly localName?: string;
   readonly statements?: BranchStatements | undefined;
 }
 
@@ -30,9 +32,10 @@ export class BranchSql {
   /** MariaDB: one statement checks the session and the server, and ends and prepares the branch. */
   get compound(): boolean { return this.steps.prepareUnmarked.length > 0; }
 
-  begin({isolation, readOnly}: Modes): readonly string[] {
+  begin({isolation, readOnly, deferrable}: Modes): readonly string[] {
     const {given: {begin, tag}, steps: {serializable, marker, commitTrace}} = this;
-    const modes = [isolation && `ISOLATION LEVEL ${isolation}`, readOnly && 'READ ONLY'].filter(Boolean).join(', ');
+    const modes = [isolation && `ISOLATION LEVEL ${isolation}`, readOnly ? 'READ ONLY' :
+      readOnly === false && 'READ WRITE', deferrable && 'DEFERRABLE'].filter(Boolean).join(', ');
     const set = modes && !serializable ? `SET TRANSACTION ${modes}` : '';
     return this.#combine([...this.postgres ? [...begin, set] : [set, ...begin], marker, commitTrace, ...tag]);
   }

@@ -80,7 +80,7 @@ const unresponsive = (signal?: AbortSignal): Error => signal?.aborted ? signal.r
 
 /** A connection for the time of one transaction. */
 export class Held {
-  /** Set by `take`. */
+  /** Set by `identify`. */
   session!: Session;
   #guard: Guard | undefined;
   #closed = false;
@@ -111,7 +111,7 @@ export class Held {
   }
 
   static async take(resource: string, source: Connectable, pool: Pool | undefined, waitMs: number,
-    signal?: AbortSignal): Promise<Held> {
+    signal?: AbortSignal, identifies: 'now' | 'later' = 'now'): Promise<Held> {
     const lease = pool && await leaseFrom(pool, resource, waitMs, signal);
     const connection = Object(lease?.connection ?? source) as object;
     if (borrowerOf(unwrap(connection)) || enlisted.has(unwrap(connection))) throw alreadyInTransaction(resource);
@@ -130,14 +130,21 @@ export class Held {
       const busy = driver.inTransaction && !driver.isIdle?.() &&
         await held.within(async () => driver.inTransaction?.(), waitMs + DEADLINE_SLACK_MS, signal);
       if (busy) throw alreadyInTransaction(resource);
-      held.session = Session.known(driver) ??
-        await held.within(() => Session.identify(driver), waitMs + DEADLINE_SLACK_MS, signal);
+      if (identifies === 'now') await held.identify(waitMs, signal);
     } catch (error) {
       if (pool) held.close();
       held.release();
       throw error;
     }
     return held;
+  }
+
+  get closed(): boolean { return this.#closed; }
+
+  /** Costs one query for each connection, which a local transaction must not pay. */
+  async identify(waitMs: number, signal?: AbortSignal): Promise<void> {
+    this.session = Session.known(this.driver) ??
+      await this.within(() => Session.identify(this.driver), waitMs + DEADLINE_SLACK_MS, signal);
   }
 
   /** Returns what the application works with. */
@@ -151,6 +158,7 @@ export class Held {
 
   /** From now on, calls that are made directly on the connection go to its guard. */
   admit(guard: Guard): void {
+    this.#guard = guard;
     if (this.#usedEarly) guard.fate.doom('CLIENT_ROLLBACK', this.#usedEarly);
     const newUser = refusing(() => invalid('this connection was returned to its pool during transaction ' +
       `${guard.fate.gtrid}: call done() after that transaction`));

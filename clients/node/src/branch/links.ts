@@ -27,7 +27,12 @@ export interface Links {
   readonly poolOf: PoolOf;
   readonly dates: DateForm;
   readonly onePhase: boolean | undefined;
+  readonly localFirst: boolean;
+  readonly testMode: boolean;
+  /** Throws in the test mode. */
+  needsCluster(what: string): void;
   readonly beginForMs: number;
+  readonly promoteForMs: number;
   readonly commitForMs: number;
 }
 

@@ -1,14 +1,14 @@
 // Branches that live on connections of the application's own. The rules that bind an application
 // (docs/internals/protocols.md, section 5) are kept here: a branch that may be prepared is never ended before the
 // outcome is known.
-import {driverFailure, hasCondition, hasTransientCause, isDriverTimeout, isNotPrimary, isSessionBusy}
+import {codeOf, driverFailure, hasCondition, hasTransientCause, isDriverTimeout, isNotPrimary, isSessionBusy}
   from '../drivers/driver-errors.js';
 import {firstValue, idQuery, isInTransaction} from '../drivers/session.js';
 import type {Phase} from '../generated/database-errors.js';
 import type {Finisher, Ticket} from '../generated/messages.js';
 import {DEADLINE_SLACK_MS} from '../transport/agents.js';
 import type {WorkFailure} from '../transport/work-failure.js';
-import {invalid, type AssentError} from '../values/errors.js';
+import {AssentError, invalid} from '../values/errors.js';
 import type {OutcomeWord} from '../values/outcome.js';
 import {clearTimeout, performance, setTimeout} from '../values/timers.js';
 import {BranchSql, type Registered} from './branch-sql.js';
@@ -16,6 +16,7 @@ import {alreadyInTransaction, type Held} from './connections.js';
 import type {Fate} from './fate.js';
 import {Guard} from './guards/guard.js';
 import {isolationIn, type Modes} from './guards/sql.js';
+import {fillIn, localTransaction} from './local-sql.js';
 import {OwnVote} from './own-vote.js';
 
 type State =
@@ -29,14 +30,23 @@ type State =
 const CHECK_INTERVAL_MS = 1000;
 let nextCheck = new WeakMap<object, number>();
 
+/** Called before the first statement. Undefined: the transaction on this connection stays local. */
+export type Register = (branch: OwnBranch) => Promise<Registered | undefined>;
+
+const NAMES_UNUSABLE = /^114[26]\//;
+
 export class OwnBranch {
   state: State = 'registered';
   failure: WorkFailure | undefined;
   isolation: string | undefined;
-  readonly postgres: boolean;
+  /** The driver's error for COMMIT, or for the PREPARE that has replaced it. */
+  commitError: unknown;
+  native = false;
+  vote: OwnVote | undefined;
+  branch!: Registered;
   readonly guard: Guard;
-  readonly vote: OwnVote | undefined;
-  readonly #sql: BranchSql;
+  readonly #register: Register | undefined;
+  #sql!: BranchSql;
   #spoiled = false;
   #deadlineTimer: NodeJS.Timeout | undefined;
   #stopping: Promise<boolean> | undefined;
@@ -44,16 +54,19 @@ export class OwnBranch {
   #lastStep = Promise.resolve();
   readonly #onSignal = (): void => { if (!this.fate.ended) void this.#stopWork(); };
 
-  constructor(readonly fate: Fate, readonly resource: string, readonly branch: Registered, readonly held: Held,
-    readonly finisher: Finisher, readonly modes: Modes = {}) {
-    this.#sql = new BranchSql(branch, held.driver.family);
-    this.postgres = this.#sql.postgres;
-    const {mark, prepareTells} = this.#sql.given;
-    if (mark) this.vote = new OwnVote(held.session, branch.gid, resource, prepareTells);
-    this.isolation = this.serializable ? 'SERIALIZABLE' : isolationIn(modes.isolation ?? held.pool?.isolation ?? '');
+  constructor(readonly fate: Fate, readonly resource: string, branch: Registered | Register, readonly held: Held,
+    readonly finisher: Finisher, public modes: Modes = {}) {
+    if (typeof branch === 'function') this.#register = branch;
+    this.setModes(modes);
+    this.#adopt(typeof branch === 'function' ? localTransaction(resource, held.driver.family) : branch);
     this.guard = new Guard(resource, fate, this);
     fate.signal.addEventListener('abort', this.#onSignal);
   }
+
+  get postgres(): boolean { return this.#sql.postgres; }
+
+  /** No coordinator knows it. */
+  get local(): boolean { return this.#register !== undefined && this.branch.gid === ''; }
 
   get serializable(): boolean { return this.#sql.steps.serializable; }
 
@@ -66,12 +79,76 @@ export class OwnBranch {
   get unused(): boolean { return !this.begun && this.held.driver.interceptsAll?.() === true; }
 
   get ticket(): Ticket | undefined {
+    if (this.local) return undefined;
     if (!this.begun) return {gid: this.branch.gid, agentIncarnation: 0, evidence: '', readOnly: true};
     return this.state === 'prepared' ? this.vote?.ticket : undefined;
   }
 
   run(sql: string, signal?: AbortSignal): Promise<unknown> {
     return this.held.within(() => this.held.driver.run(sql), this.fate.deadline.left + DEADLINE_SLACK_MS, signal);
+  }
+
+  /** Only before the first statement. */
+  setModes(modes: Modes): void {
+    // The option `readOnly: false` keeps the mode of the session.
+    this.modes = this.native || modes.readOnly ? modes : {...modes, readOnly: undefined};
+    this.isolation = isolationIn(modes.isolation ?? this.held.pool?.isolation ?? '');
+  }
+
+  #adopt(branch: Registered): void {
+    this.branch = branch;
+    this.#sql = new BranchSql(branch, this.held.driver.family);
+    const {mark, prepareTells} = this.#sql.given;
+    if (mark) this.vote = new OwnVote(this.held.session, branch.gid, this.resource, prepareTells);
+    if (this.serializable) this.isolation = 'SERIALIZABLE';
+  }
+
+  /** Makes the local transaction a branch. `register` may read the session's id. */
+  promote(register: () => Promise<Registered | undefined>): Promise<void> {
+    const failed = (error: unknown): never => {
+      const remedy = NAMES_UNUSABLE.test(codeOf(error)) ? ", which needs the table assent_names (run `assentctl " +
+        "doctor`, and grant the application's user INSERT and UPDATE on it)," : '';
+      throw driverFailure(`the promotion${remedy}`, error, {gtrid: this.fate.gtrid, resource: this.resource});
+    };
+    return this.guard.interpose(async () => {
+      await this.#lastStep;  // Its BEGIN may still be on the way.
+      const failure = this.failure?.error ?? this.guard.failure;
+      if (failure) throw failure;
+      await this.held.identify(this.fate.deadline.left, this.fate.signal).catch(failed);
+      const registered = await register();
+      const steps = registered?.statements?.steps?.promote ?? [];
+      if (!registered || steps.length === 0) {
+        throw new AssentError('UNSUPPORTED', 'the coordinator is too old to promote a local transaction: upgrade it',
+          {gtrid: this.fate.gtrid});
+      }
+      let rows;
+      for (const sql of steps) {
+        this.fate.checkTakesWork();
+        rows = await this.run(sql, this.fate.signal).catch(failed);
+      }
+      this.#adopt(this.postgres ? fillIn(registered, firstValue(rows)) : registered);
+    });
+  }
+
+  /** Sends the database's own COMMIT. The session then holds no transaction, or is closed. */
+  async commitLocally(): Promise<'COMMITTED' | 'ABORTED' | 'UNKNOWN'> {
+    const {commit} = this.#sql.steps;
+    let sent = false;
+    this.state = 'over';
+    try {
+      if (this.held.driver.hasFailed?.()) throw new Error('an earlier statement has failed');
+      for (const sql of commit) {
+        sent = sql === commit.at(-1);
+        await this.run(sql);
+      }
+      return 'COMMITTED';
+    } catch (error) {
+      this.commitError = error;
+      this.#fail('COMMIT', 'COMMIT', error);
+      const rejected = hasCondition('COMMIT_REJECTED', 'COMMIT', error);
+      if (!rejected) await this.#giveUp();
+      return sent && !rejected ? 'UNKNOWN' : 'ABORTED';
+    }
   }
 
   async setIsolation(level: string): Promise<void> {
@@ -85,7 +162,7 @@ export class OwnBranch {
   async open(): Promise<void> {
     if (!this.held.canBeginLater) return this.#beginOnce();
     this.held.driver.gate?.close(() => this.guard.begin());
-    this.#admit();
+    this.admit();
   }
 
   /** A failure prevents the commit, and is thrown. */
@@ -97,6 +174,7 @@ export class OwnBranch {
   }
 
   prepare(evenIfUnused: boolean): Promise<void> {
+    if (this.local) return this.#lastStep;
     if (evenIfUnused || !this.unused) void this.#beginOnce();
     return this.#step(() => this.#prepare(this.#sql.prepare()));
   }
@@ -140,16 +218,38 @@ export class OwnBranch {
   }
 
   #beginStatements(): readonly string[] {
-    return this.#sql.begin({isolation: this.isolation, readOnly: this.modes.readOnly});
+    return this.#sql.begin({...this.modes, isolation: this.isolation});
   }
 
-  #admit(): void {
-    if (this.#deadlineTimer) return;
+  /** From now on, statements on the connection go to the guard. */
+  admit(): void {
     this.held.admit(this.guard);
-    this.#deadlineTimer = setTimeout(() => { this.#expire(); }, this.fate.deadline.left + DEADLINE_SLACK_MS).unref();
+    this.watchDeadline();
+  }
+
+  /** A local transaction may have no deadline until it is promoted. */
+  watchDeadline(): void {
+    const {left} = this.fate.deadline;
+    if (left === Infinity) return;
+    this.#deadlineTimer ??= setTimeout(() => { this.#expire(); }, left + DEADLINE_SLACK_MS).unref();
+  }
+
+  /** False: it has failed, and nothing was begun on the connection. */
+  async #registerLate(register: Register): Promise<boolean> {
+    try {
+      const registered = await register(this);
+      if (registered) this.#adopt(registered);
+      return true;
+    } catch (error) {
+      const place = {gtrid: this.fate.gtrid, resource: this.resource};
+      this.state = 'over';
+      this.failure = {error: error instanceof AssentError ? error : driverFailure('enlisting', error, place)};
+      return false;
+    }
   }
 
   async #begin(): Promise<void> {
+    if (this.#register && !await this.#registerLate(this.#register)) return;
     const {driver, session} = this.held;
     if (this.serializable && this.modes.readOnly) {
       this.state = 'over';
@@ -170,7 +270,7 @@ export class OwnBranch {
         session.noteMarked(mark);
       }
       await this.#runAll(this.#beginStatements());
-      this.#admit();
+      this.admit();
       driver.gate?.open();
     } catch (error) {
       this.state = 'over';
@@ -232,6 +332,7 @@ export class OwnBranch {
 
   async #prepareFailed(verb: string, error: unknown, sent: boolean): Promise<void> {
     this.#fail(verb, 'PREPARE', error);
+    if (sent) this.commitError = error;
     this.#noteEscape(error);
     this.state = sent ? 'unclear' : 'over';
     // PostgreSQL's ROLLBACK leaves alone what is prepared, and frees the connection from what is not.
@@ -287,6 +388,9 @@ export class OwnBranch {
 
   /** Ends it as the outcome says. True: it was committed here. */
   async finish(outcome: OutcomeWord): Promise<boolean> {
+    if (this.local && this.state === 'working') {  // It is read-only, and has kept its locks until now.
+      await (outcome === 'COMMITTED' ? this.commitLocally() : this.abandon());
+    }
     if (outcome !== 'COMMITTED' && outcome !== 'ABORTED') return false;
     const {state} = this;
     if (state !== 'prepared' && state !== 'unclear') return false;

@@ -27,6 +27,11 @@ export class OwnBranches {
     return used.length === 1 ? used[0] : undefined;
   }
 
+  /** The open transactions that no coordinator knows. */
+  get local(): OwnBranch[] { return this.#all.filter(({local, live}) => local && live); }
+
+  get firstFailure(): WorkFailure | undefined { return this.#all.find(({failure}) => failure)?.failure; }
+
   /** The votes that need no agent. */
   get tickets(): Ticket[] { return this.#all.flatMap(({ticket}) => ticket ?? []); }
 
@@ -41,13 +46,13 @@ export class OwnBranches {
   /** `keyed`: the transaction has a client key, which the coordinator records only if a branch is prepared. */
   async prepare(keyed: boolean): Promise<WorkFailure | undefined> {
     const needed = keyed && this.#all.every(({unused}) => unused) ? this.#all[0] : undefined;
-    return this.#firstFailure() ?? await this.#each((branch) => branch.prepare(branch === needed));
+    return this.firstFailure ?? await this.#each((branch) => branch.prepare(branch === needed));
   }
   async abandon(): Promise<void> { await this.#each((branch) => branch.abandon()); }
 
   /** The gids that were committed here, to be reported; and whether others are left to their agents. */
   async finish(outcome: OutcomeWord): Promise<{committed: string[]; failed: boolean}> {
-    const mine = this.#all.filter(({live, finisher}) => finisher === 'APP' && live);
+    const mine = this.#all.filter(({live, local, finisher}) => finisher === 'APP' && live && !local);
     const committed = (await Promise.all(this.#all.map(
       async (branch) => await branch.finish(outcome) ? [branch.branch.gid] : []))).flat();
     return {committed, failed: committed.length < mine.length};
@@ -57,8 +62,6 @@ export class OwnBranches {
 
   async #each(step: (branch: OwnBranch) => Promise<void>): Promise<WorkFailure | undefined> {
     await Promise.all(this.#all.map(step));
-    return this.#firstFailure();
+    return this.firstFailure;
   }
-
-  #firstFailure(): WorkFailure | undefined { return this.#all.find(({failure}) => failure)?.failure; }
 }

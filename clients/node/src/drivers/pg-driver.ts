@@ -146,6 +146,7 @@ export function pgDriver(client: PgClient): Driver {
     connection: client, family: 'pg', run, gate,
     close: () => client.end?.(),
     cancel: () => { cancel(client, internals); },
+    hasFailed: () => statusNow() === 'E',
     isIdle: () => statusNow() === 'I',
     interceptsAll: () => client.query === guardedQuery && internals.queueWorks,
     inTransaction: async () => {

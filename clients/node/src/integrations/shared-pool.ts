@@ -5,8 +5,9 @@ import {lentOutside, refusing, type Recipient} from '../drivers/borrower.js';
 import {driverOf} from '../drivers/drivers.js';
 import {makeHandle} from '../drivers/handle.js';
 import type {Enlistments} from '../transaction/enlistments.js';
+import type {Member} from '../transaction/member.js';
 import {invalid} from '../values/errors.js';
-import {findScope, unscoped, type Scope} from '../values/scope.js';
+import {currentScope, findScope, unscoped, type Scope} from '../values/scope.js';
 
 const transactions = new WeakMap<object, Scope['tx']>();
 
@@ -20,6 +21,8 @@ export class SharedPool implements Pool {
 
   /** Returns a handle inside a transaction, and undefined outside. */
   borrow(): Promise<object> | undefined {
+    const lent = (currentScope()?.opening as Member | undefined)?.lend(this);
+    if (lent) return lent;
     const scope = this.#scope();
     return scope?.enlistments.branchOf(this).then(({held, guard}) => {
       const handle = makeHandle(held.driver.connection, guard.borrow(scope.localCalls));

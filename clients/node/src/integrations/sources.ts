@@ -43,6 +43,17 @@ function share(source: object): SharedPool | undefined {
   return 'totalCount' in source && can(source, 'connect') ? sharePgPool(source as never) : undefined;
 }
 
+const mariadbPools = new WeakSet();
+
+/** Lets the members of scopes check out from the source's pool. False if it has none. */
+export function manage(source: object): boolean {
+  if (!can(source, 'getConnection', 'activeConnections')) return poolOf(source) !== undefined;
+  // A pool of the package mariadb, which Prisma uses. Members need only its getConnection.
+  if (!mariadbPools.has(source)) shareMysqlPool(source as never, false);
+  mariadbPools.add(source);
+  return true;
+}
+
 /** Undefined if `source` is neither a pool nor a framework instance. */
 export function poolOf(source: unknown): SharedPool | undefined {
   if ((typeof source !== 'object' && typeof source !== 'function') || source === null) return undefined;

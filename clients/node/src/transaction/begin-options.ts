@@ -25,6 +25,9 @@ export interface BeginOptions<Own extends Connections = Connections> {
   /** Commits without PREPARE if one connection of pg does all the work. Some crashes then leave the outcome unknown
    * permanently. Default: the Client's option; without that, true only for attached sources and framework instances. */
   onePhase?: boolean;
+  /** The transaction is its database's own until it needs a second one, or `tx.promote()`. Until then it has no
+   * default timeout, gtrid or headers. Default: the Client's option, or false. */
+  localFirst?: boolean;
   /** Committed transactions of this level are equivalent to a serial order over all databases. It applies to every
    * branch and join. A conflict aborts the transaction, so use `client.run`. */
   isolation?: 'serializable' | 'SERIALIZABLE';
@@ -33,7 +36,7 @@ export interface BeginOptions<Own extends Connections = Connections> {
 /** @internal */
 export const BEGIN_OPTIONS: OptionTypes<BeginOptions> = {
   label: 'string', clientKey: 'string', timeoutMs: 'any', signal: 'object', protocol: 'string', connections: 'object',
-  traceparent: 'any', onePhase: 'boolean', isolation: 'string',
+  traceparent: 'any', onePhase: 'boolean', isolation: 'string', localFirst: 'boolean',
 };
 
 export const DEFAULT_TIMEOUT_MS = 60_000;

@@ -11,6 +11,7 @@ import {obtain, type Obtained} from './begin-calls.js';
 import {checkBeginValues, type BeginOptions} from './begin-options.js';
 import {BeginPlan} from './begin-plan.js';
 import type {Enlistments} from './enlistments.js';
+import {Promotion} from './promotion.js';
 import {State} from './state.js';
 import {Transaction} from './transaction.js';
 
@@ -19,7 +20,7 @@ export const NO_ISOLATION = 'the coordinator is too old for isolation across dat
 export function checkBegin(options: Omit<BeginOptions, 'isolation'>): void {
   checkBeginValues(options);
   const request = findScope<Enlistments>(({fate, servesRequest}) => servesRequest && !fate.ended);
-  if (request) throw nestedTransaction(request);
+  if (request) throw nestedTransaction(request.enlistments.fate.gtrid);
 }
 
 async function takeAll(links: Links, connections: Connections, signal: AbortSignal | undefined):
@@ -39,6 +40,27 @@ async function takeAll(links: Links, connections: Connections, signal: AbortSign
   }
 }
 
+let localTransactions = 0;
+
+async function beginLocally<Own extends Connections>(links: Links, options: BeginOptions<Own>):
+  Promise<Transaction<Own>> {
+  const {connections = {}, timeoutMs = 0, signal} = options;
+  const fate = new State(`local-${++localTransactions}`, '', new Deadline(timeoutMs || Infinity), 'begun', signal);
+  fate.local = fate.enforcesDeadline = true;
+  const promotion = new Promotion(fate, links, {...options});
+  const transaction = new Transaction<Own>(fate, links, new OwnBranches(), undefined, promotion);
+  try {
+    for (const resource of Object.keys(connections).sort()) {
+      await transaction.enlistments.offer(resource, (connections as Connections)[resource] as object);
+    }
+    return transaction;
+  } catch (thrown) {
+    const error = await transaction.giveUp(thrown);
+    await transaction.close();
+    throw error;
+  }
+}
+
 export async function begin<Own extends Connections>(links: Links, options: BeginOptions<Own>):
   Promise<Transaction<Own>> {
   checkBegin(options);
@@ -48,6 +70,8 @@ export async function begin<Own extends Connections>(links: Links, options: Begi
       'level of one branch, and client.snapshot reads consistently');
   }
   signal?.throwIfAborted();
+  const global = Boolean(options.clientKey) || isolation !== undefined || protocol === '3pc';
+  if (links.testMode || (!global && (options.localFirst ?? links.localFirst))) return beginLocally(links, options);
   const held = await takeAll(links, connections, signal);
   let obtained: Obtained;
   try {

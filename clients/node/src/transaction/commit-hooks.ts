@@ -3,6 +3,7 @@ import type {Fate} from '../branch/fate.js';
 import type {Links} from '../branch/links.js';
 import {Get, type GetReply} from '../generated/messages.js';
 import {heuristicOutcome} from '../values/errors.js';
+import {ignore} from '../values/patch.js';
 import {outside} from '../values/scope.js';
 import {Deadline, rethrowInterrupted} from '../values/time.js';
 import {warn} from '../values/warnings.js';
@@ -10,10 +11,17 @@ import {verdictIn, verdictRequest} from './verdict.js';
 
 export class CommitHooks {
   readonly #hooks: (() => unknown)[] = [];
+  #otherwise = ignore;
 
   constructor(readonly fate: Fate, readonly links: Links) {}
 
   add(hook: () => unknown): void { this.#hooks.push(hook); }
+
+  /** `otherwise` is called if polling does not find a commit. */
+  addFirst(hook: () => unknown, otherwise: () => void): void {
+    this.#hooks.unshift(hook);
+    this.#otherwise = otherwise;
+  }
 
   async run(): Promise<void> {
     for (const hook of this.#hooks.splice(0)) {
@@ -28,7 +36,7 @@ export class CommitHooks {
     if (this.#hooks.length === 0) return;
     this.links.activity.poll(this.#poll()).catch((error: unknown) => {
       warn(`transaction ${this.fate.gtrid} is not known to have committed: its after-commit hooks did not run`, error);
-    });
+    }).finally(this.#otherwise);
   }
 
   async #poll(): Promise<void> {

@@ -11,6 +11,7 @@ import {Deadline, finishesWithin} from '../values/time.js';
 import {warn} from '../values/warnings.js';
 import {EndingCalls} from './ending-calls.js';
 import type {JoinCalls, JoinResult} from './join-calls.js';
+import {LocalEnding} from './local-ending.js';
 import {OnePhaseCommit} from './one-phase.js';
 import type {State} from './state.js';
 import {awaitVerdict} from './verdict.js';
@@ -33,11 +34,13 @@ export class Ending {
   #committing: Promise<Outcome> | undefined;
   readonly #calls: EndingCalls;
   readonly #onePhase: OnePhaseCommit;
+  readonly #local: LocalEnding;
 
   /** `join` is set if the coordinator tracks this join. */
   constructor(readonly fate: State, readonly links: Links, readonly own: OwnBranches, readonly join?: JoinCalls) {
     this.#calls = new EndingCalls(fate, links, own);
     this.#onePhase = new OnePhaseCommit(fate, links, own, this.#calls);
+    this.#local = new LocalEnding(fate, own);
   }
 
   /** Calls that come while one is under way share its answer. */
@@ -95,7 +98,7 @@ export class Ending {
   }
 
   /** Whether an error of the application or its framework stems from a transient failure of this transaction. */
-  causedByTransient(error: unknown): boolean {
+  causedByTransient(error: unknown, mayBeReplaced: boolean): boolean {
     const {doomed, final} = this.fate;
     if (error instanceof AbortedError) return false;
     const abort = final?.abort;
@@ -103,7 +106,7 @@ export class Ending {
     const first = doomed?.error;
     if (!(first instanceof AssentError && this.fate.abortedError(abort).retryable)) return false;
     // After a lost connection, a framework may throw the error of its own cleanup instead.
-    return first.branchCause === 'CONNECTION_LOST' || causesOf(error).some((cause) =>
+    return mayBeReplaced || first.branchCause === 'CONNECTION_LOST' || causesOf(error).some((cause) =>
       isSameError(cause, first) || isSameError(cause, first.cause) || isCopiedRefusal(cause));
   }
 
@@ -145,7 +148,8 @@ export class Ending {
     if (fate.final) return fate.final;
     if (fate.origin === 'committed-before') return {...UNKNOWN, outcome: 'COMMITTED'};
     this.#checkOwner();
-    const alone = fate.onePhase && !fate.commitSent ? await this.#onePhase.attempt() : undefined;
+    const alone = fate.local ? await this.#local.end() :
+      fate.onePhase && !fate.commitSent ? await this.#onePhase.attempt() : undefined;
     const outcome = alone ??
       await (fate.localCommitSent ? this.#onePhase.resolve(links.commitForMs) : this.#commitInTwoPhases(acknowledge));
     this.#keep(outcome);
@@ -181,6 +185,7 @@ export class Ending {
   }
 
   async #rollBack(forMs: number): Promise<Outcome> {
+    if (this.fate.local) return this.#local.end();
     if (this.fate.localCommitSent) return this.#onePhase.resolve(forMs);
     await this.own.abandon();
     const outcome = await (this.join ? this.#failJoin(this.join, forMs) : this.#calls.rollback(forMs));
@@ -251,7 +256,8 @@ export class Ending {
 
   #unknown(why = ''): UnknownOutcomeError {
     const {gtrid, signal} = this.fate;
-    const advice = this.#onePhase.unprovable ? 'check the data' : 'call client.outcomeOf(error.gtrid, {waitMs: 60000})';
+    const advice = this.#onePhase.unprovable || this.fate.local ? 'check the data' :
+      'call client.outcomeOf(error.gtrid, {waitMs: 60000})';
     return new UnknownOutcomeError(`the outcome of transaction ${gtrid} is not known${why && `: ${why}`}. ` +
       `Do not repeat the work; ${advice}`, gtrid, signal.aborted ? signal.reason : undefined);
   }

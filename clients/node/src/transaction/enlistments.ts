@@ -3,8 +3,10 @@ import {randomUUID} from 'node:crypto';
 import type {Registered} from '../branch/branch-sql.js';
 import {Held, isFramework, needsScope, type Connectable} from '../branch/connections.js';
 import type {Guard} from '../branch/guards/guard.js';
+import type {Modes} from '../branch/guards/sql.js';
 import type {Links} from '../branch/links.js';
-import {OwnBranch} from '../branch/own-branch.js';
+import {checkResourceName} from '../branch/local-sql.js';
+import {OwnBranch, type Register} from '../branch/own-branch.js';
 import type {OwnBranches} from '../branch/own-branches.js';
 import type {EnlistOptions, Pool} from '../branch/pool.js';
 import {refusing, type Recipient} from '../drivers/borrower.js';
@@ -17,7 +19,9 @@ import {findScope, nestedTransaction} from '../values/scope.js';
 import {Interrupted} from '../values/time.js';
 import {warn} from '../values/warnings.js';
 import {beginAgain} from './begin-again.js';
+import {DEFAULT_TIMEOUT_MS} from './begin-options.js';
 import type {Operations} from './operations.js';
+import type {Promotion} from './promotion.js';
 import type {State} from './state.js';
 
 const OPTIONS: OptionTypes<EnlistOptions> = {role: 'string', isolation: 'string', readOnly: 'boolean'};
@@ -26,6 +30,10 @@ export function checkEnlistOptions(call: string, options: EnlistOptions): void {
   checkOptions(call, options, OPTIONS);
   checkIsolation(options.isolation);
 }
+
+const secondBranch = (resource: string): Error => invalid(`${resource} already has a branch: two branches in one ` +
+  "database don't see each other's changes, and may wait for each other; use one pool, one connection or tx.execute " +
+  'for all its statements');
 
 const warned = new WeakSet<Links>();
 
@@ -40,12 +48,14 @@ export class Enlistments {
   servesRequest = false;
   /** The transaction's function has called commit itself and is still running: its connections work as usual. */
   suspended = false;
+  /** It is that of `client.scope`. */
+  hasMembers = false;
   readonly #lent = new Map<string, object>();
   readonly #resources = new Set<string>();
   #firstRegistration: Promise<unknown> | undefined;
 
   constructor(readonly fate: State, readonly links: Links, readonly own: OwnBranches, readonly operations: Operations,
-    readonly usesAgent: (resource: string) => boolean) {}
+    readonly usesAgent: (resource: string) => boolean, readonly promotion?: Promotion) {}
 
   has(resource: string): boolean { return this.#resources.has(resource); }
 
@@ -81,6 +91,31 @@ export class Enlistments {
     if (held.pool && !this.pools.has(held.pool)) this.pools.set(held.pool, Promise.resolve(branch));
   }
 
+  /** Adds the connection of a scope's member. Only its handle leads to it, never the asynchronous context. */
+  addMember(resource: string, held: Held, modes: Modes): OwnBranch {
+    const branch = new OwnBranch(this.fate, resource, this.#registerLate, held, this.#finisher);
+    branch.native = true;
+    branch.setModes(modes);
+    if (this.has(resource) || this.usesAgent(resource)) this.fate.doom('CLIENT_ROLLBACK', secondBranch(resource));
+    this.#resources.add(resource);
+    this.own.add(branch);
+    this.guards.push(branch.guard);
+    branch.admit();
+    return branch;
+  }
+
+  /** For the option `connections` of a local transaction. The branch begins with its first statement, if it can. */
+  async offer(resource: string, source: Connectable): Promise<void> {
+    const pool = this.links.poolOf(source);
+    const held = await this.#take(resource, source, pool);
+    const branch =
+      new OwnBranch(this.fate, resource, this.#registerLate, held, 'APP', pool?.attachments.get(this.links)?.options);
+    this.own.add(branch);
+    await branch.open();
+    this.add(branch);
+    if (branch.failure) throw branch.failure.error;
+  }
+
   /** Enlists an attached pool at its first use. */
   branchOf(pool: Pool): Promise<OwnBranch> {
     const enlisted = this.pools.get(pool);
@@ -90,7 +125,8 @@ export class Enlistments {
     const outer = fate.origin === 'begun' &&
       findScope<Enlistments>((one) => one.fate.gtrid !== fate.gtrid && !one.fate.ended);
     if (attached && !outer) return this.#start(attached.resource, pool, pool, attached.options);
-    return this.operations.run('a checkout', () => Promise.reject(outer ? nestedTransaction(outer) :
+    return this.operations.run('a checkout', () => Promise.reject(outer ?
+      nestedTransaction(outer.enlistments.fate.gtrid) :
       invalid('this pool is attached to another Client: share one Client, or wrap the call in outside()')));
   }
 
@@ -118,26 +154,47 @@ export class Enlistments {
     return branch;
   }
 
-  async #enlist(resource: string, source: Connectable, pool: Pool | undefined, options: EnlistOptions):
-    Promise<OwnBranch> {
-    const {fate} = this;
+  async #take(resource: string, source: Connectable, pool: Pool | undefined): Promise<Held> {
+    const {fate, promotion} = this;
     fate.checkTakesWork();
-    if (this.has(resource) || this.usesAgent(resource)) {
-      throw invalid(`${resource} already has a branch: two branches in one database don't see each other's ` +
-        'changes, and may wait for each other; use one pool, one connection or tx.execute for all its statements');
-    }
+    if (promotion) checkResourceName(resource);
+    if (this.has(resource) || this.usesAgent(resource)) throw secondBranch(resource);
     this.#resources.add(resource);
-    const held = await Held.take(resource, source, pool, fate.deadline.left, fate.signal).catch((error: unknown) => {
+    // Without a limit, two transactions could wait for each other's pools forever.
+    const waitMs = fate.deadline.left === Infinity ? DEFAULT_TIMEOUT_MS : fate.deadline.left;
+    return Held.take(resource, source, pool, waitMs, fate.signal, promotion && 'later').catch((error: unknown) => {
       const lost = causesOf(error).find(isTransientConnectError);
       const place = {gtrid: fate.gtrid, resource};
       if (lost) fate.doom('BRANCH_VOTED_NO', driverFailure('connecting', lost, place, 'CONNECT'));
       throw error;
     });
-    // A joined service does not receive the outcome.
-    const finisher = fate.origin === 'joined' ? 'AGENT' : 'APP';
+  }
+
+  /** A joined service does not receive the outcome. */
+  get #finisher(): Finisher { return this.fate.origin === 'joined' ? 'AGENT' : 'APP'; }
+
+  readonly #registerLate: Register = async (branch) => {
+    const {fate} = this;
+    const {resource, held, modes} = branch;
+    try {
+      if (await this.promotion?.keepsLocal(branch)) return undefined;
+      await held.identify(fate.deadline.left, fate.signal);
+      const registered = await this.#register(resource, held, this.#finisher, modes as EnlistOptions);
+      fate.checkTakesWork();
+      return registered;
+    } catch (error) {
+      throw error instanceof Interrupted ? error.reason : error;
+    }
+  };
+
+  async #enlist(resource: string, source: Connectable, pool: Pool | undefined, options: EnlistOptions):
+    Promise<OwnBranch> {
+    const {fate} = this;
+    const held = await this.#take(resource, source, pool);
+    const finisher = this.#finisher;
     let branch: OwnBranch;
     try {
-      const registered = await this.#register(resource, held, finisher, options);
+      const registered = this.promotion ? this.#registerLate : await this.#register(resource, held, finisher, options);
       fate.checkTakesWork();
       branch = new OwnBranch(fate, resource, registered, held, finisher, options);
     } catch (error) {

@@ -16,6 +16,8 @@ export class State extends Fate {
   hasOtherWork = false;
   /** The coordinator's deadline is later than `deadline`, so this client enforces that one. */
   enforcesDeadline = false;
+  /** No coordinator knows it, and `gtrid` is only a label for messages. */
+  local = false;
   /** Once it is known. */
   final: Outcome | undefined;
   // Private, so that console.log does not show its token.
@@ -26,6 +28,7 @@ export class State extends Fate {
     const {reply: {gtrid, token, branches}, chain} = obtained.begun;
     this.enforcesDeadline = chain > 0 || this.#obtained !== undefined;
     this.#obtained = obtained;
+    this.local = false;
     this.identify(gtrid, token);
     this.isSnapshot = obtained.plan.isolation === 'SNAPSHOT';
     this.pinned = branches.length > 0;

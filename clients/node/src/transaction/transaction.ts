@@ -6,7 +6,7 @@ import type {Links} from '../branch/links.js';
 import type {OwnBranches} from '../branch/own-branches.js';
 import type {EnlistOptions} from '../branch/pool.js';
 import {clientClosed} from '../values/activity.js';
-import {TRANSACTION_HEADER, writeContext} from '../values/context.js';
+import {TEST_GTRID, TRANSACTION_HEADER, writeContext} from '../values/context.js';
 import {AssentError, invalid, UnknownOutcomeError} from '../values/errors.js';
 import {checkNoMore, checkOptions, isArray, type OptionTypes} from '../values/options.js';
 import type {Outcome} from '../values/outcome.js';
@@ -14,12 +14,14 @@ import type {Parameter} from '../values/parameters.js';
 import {readMoreResults, readResult, rowReader, type AnyRow, type Result, type RowStream} from '../values/rows.js';
 import {currentScope, inScope} from '../values/scope.js';
 import {nextTick, nextTurn} from '../values/timers.js';
+import {DEFAULT_TIMEOUT_MS} from './begin-options.js';
 import {CommitHooks} from './commit-hooks.js';
 import {checkAcknowledge, Ending, type CommitOptions} from './ending.js';
 import {Enlistments} from './enlistments.js';
 import type {JoinCalls, JoinResult} from './join-calls.js';
 import {acquire, type LockOptions} from './locks.js';
 import {Operations} from './operations.js';
+import type {Promotion} from './promotion.js';
 import type {State} from './state.js';
 
 export interface ExecuteOptions {
@@ -51,25 +53,41 @@ export class Transaction<Own extends Connections = Connections> {
   readonly #fate: State;
   readonly #links: Links;
   readonly #operations: Operations;
-  readonly #hooks: CommitHooks;
+  readonly #promotion: Promotion | undefined;
+  /** @internal */
+  readonly hooks: CommitHooks;
   #runningFunctions = 0;
   /** @internal */
   readonly enlistments: Enlistments;
 
   /** @internal */
-  constructor(fate: State, links: Links, own: OwnBranches, join?: JoinCalls) {
+  constructor(fate: State, links: Links, own: OwnBranches, join?: JoinCalls, promotion?: Promotion) {
     this.#fate = fate;
     this.#links = links;
     this.#ending = new Ending(fate, links, own, join);
     this.#operations = new Operations(fate);
-    this.#hooks = new CommitHooks(fate, links);
-    this.enlistments = new Enlistments(fate, links, own, this.#operations, (resource) => this.#branches.has(resource));
+    this.hooks = new CommitHooks(fate, links);
+    this.#promotion = promotion;
+    this.enlistments =
+      new Enlistments(fate, links, own, this.#operations, (resource) => this.#branches.has(resource), promotion);
   }
 
   /** The global transaction ID. Store it before the commit if another process may have to query the outcome. */
   get gtrid(): string {
+    if (this.#promotion?.done === false) {
+      throw invalid('this transaction is still local, and has no gtrid or context: await tx.promote() first');
+    }
     this.#fate.pinned = true;
-    return this.#fate.gtrid;
+    return this.#links.testMode ? TEST_GTRID : this.#fate.gtrid;
+  }
+
+  /** Makes a local transaction global, so that `gtrid`, `context` and `headers` can be read. A second database does
+   * so by itself. If it fails, the transaction can only roll back. */
+  promote(): Promise<void> {
+    return this.#operations.run('tx.promote', async () => {
+      if (this.#links.testMode && this.#promotion) this.#promotion.done = true;
+      else await this.#promotion?.run();
+    });
   }
 
   /** The W3C Trace Context header for child spans. Empty if the transaction began without one. */
@@ -82,14 +100,15 @@ export class Transaction<Own extends Connections = Connections> {
   /** A transaction with this `clientKey` has already committed: there is nothing to do. */
   get alreadyCommitted(): boolean { return this.#fate.origin === 'committed-before'; }
 
-  /** The time left until the transaction times out and is rolled back. */
+  /** The time left until the transaction times out and is rolled back. Infinity while it has no timeout. */
   get remainingMs(): number { return this.#fate.deadline.left; }
 
   /** The value of the header `assent-transaction`, which a called service passes to `client.join`. With an access
    * policy it contains a secret: don't log it. */
   get context(): string {
     this.#fate.noteOtherWork();
-    return writeContext({gtrid: this.gtrid, remainingMs: this.remainingMs, token: this.#fate.token});
+    const remainingMs = this.remainingMs === Infinity ? DEFAULT_TIMEOUT_MS : this.remainingMs;
+    return writeContext({gtrid: this.gtrid, remainingMs, token: this.#fate.token});
   }
   get headers(): {readonly [TRANSACTION_HEADER]: string} { return {[TRANSACTION_HEADER]: this.context}; }
 
@@ -132,6 +151,7 @@ export class Transaction<Own extends Connections = Connections> {
   /** Opens a branch with options. Call it before the first statement on the resource. */
   open(resource: string, options: BranchOptions): Promise<void> {
     return this.#operations.run(`opening ${resource}`, async () => {
+      if (this.#promotion) await this.#promotion.run();
       if (this.#branches.has(resource)) {
         throw invalid(`${resource} is already open in this transaction: call open before the first statement`);
       }
@@ -152,6 +172,7 @@ export class Transaction<Own extends Connections = Connections> {
   lock(name: string, options: LockOptions = {}): Promise<bigint> {
     return this.#operations.run('a request for a named lock', async () => {
       this.#fate.checkTakesWork();
+      if (this.#promotion) await this.#promotion.run();
       this.#fate.noteOtherWork();
       // The previous transaction holds its locks until its branches are reported.
       await this.#links.reports.flush();
@@ -163,7 +184,7 @@ export class Transaction<Own extends Connections = Connections> {
   afterCommit(hook: () => unknown): void {
     if (typeof hook !== 'function') throw invalid(`afterCommit: the hook is of type ${typeof hook}; pass a function`);
     this.#fate.checkTakesWork();
-    this.#hooks.add(hook);
+    this.hooks.add(hook);
   }
 
   /** For `client.begin`: pools and frameworks that `work` uses take part in this transaction. If `work` throws, the
@@ -188,7 +209,7 @@ export class Transaction<Own extends Connections = Connections> {
 
   /** Prevents the commit, regardless of later calls. */
   async rollbackOnly(why: string): Promise<void> {
-    this.#fate.doom('CLIENT_ROLLBACK', new AssentError('ABORTED', why, {gtrid: this.gtrid}));
+    this.#fate.doom('CLIENT_ROLLBACK', new AssentError('ABORTED', why, {gtrid: this.#fate.gtrid}));
     // Who began it may not hear of it otherwise.
     if (this.#fate.origin === 'joined') await this.#ending.rollback();
   }
@@ -198,22 +219,24 @@ export class Transaction<Own extends Connections = Connections> {
   async commit(options: CommitOptions = {}): Promise<Outcome> {
     checkOptions('commit', options, {acknowledge: 'string'});
     checkAcknowledge(options);
+    this.#refuseInScope('commit');
     return this.#links.activity.run(this.remainingMs + this.#links.commitForMs, () => this.#commit(options));
   }
 
   async #commit(options: CommitOptions): Promise<Outcome> {
     if (this.#fate.origin !== 'joined') await this.#endWork();
     const outcome = await this.#ending.commit(options).catch((error: unknown) => {
-      if (error instanceof UnknownOutcomeError) this.#hooks.runWhenCommitted();
+      if (error instanceof UnknownOutcomeError && !this.#fate.local) this.hooks.runWhenCommitted();
       throw error;
     });
     this.enlistments.suspended = this.#runningFunctions > 0;
-    await this.#hooks.run();
+    await this.hooks.run();
     return outcome;
   }
 
   /** Cancels running calls and rolls back. */
   async rollback(): Promise<void> {
+    this.#refuseInScope('rollback');
     this.enlistments.warnIfUnreached();
     await this.#ending.rollbackByCaller();
   }
@@ -229,16 +252,31 @@ export class Transaction<Own extends Connections = Connections> {
   giveUp(error: unknown): Promise<unknown> { return this.#ending.giveUp(error); }
 
   /** @internal */
-  causedByTransient(error: unknown): boolean { return this.#ending.causedByTransient(error); }
+  causedByTransient(error: unknown): boolean {
+    // Prisma replaces the driver's error with one of its own.
+    return this.#ending.causedByTransient(error, this.enlistments.hasMembers);
+  }
+
+  /** @internal For the test mode, in which frameworks commit by themselves. */
+  checkMayCommit(): void {
+    this.#fate.signal.throwIfAborted();
+    if (this.remainingMs === 0) this.#fate.expire();
+    this.#fate.checkTakesWork();
+  }
+
+  #refuseInScope(method: string): void {
+    if (!this.enlistments.hasMembers || this.#runningFunctions === 0) return;
+    throw invalid(`tx.${method} is refused inside client.scope: return from the function to commit, or throw`);
+  }
 
   /** @internal The last step of a joined transaction. */
   async leave(result: JoinResult): Promise<void> {
     await this.#endWork();
     await this.#ending.leave(result).catch((error: unknown) => {
-      if (error instanceof UnknownOutcomeError) this.#hooks.runWhenCommitted();
+      if (error instanceof UnknownOutcomeError) this.hooks.runWhenCommitted();
       throw error;
     });
-    this.#hooks.runWhenCommitted();
+    this.hooks.runWhenCommitted();
   }
 
   /** Stops accepting work, and prevents the commit if any has failed or is unfinished. */
@@ -264,6 +302,7 @@ export class Transaction<Own extends Connections = Connections> {
 
   async #execute<Row>(resource: string, statements: readonly BatchStatement[],
     {keepOnError, last = false}: ExecuteOptions): Promise<Result<Row>[]> {
+    if (this.#promotion) await this.#promotion.run();
     const results = await this.#branch(resource).run(
       statements.map(({sql, parameters = []}) => ({sql, parameters, keepOnError})), last);
     return results.map((result, index) => {
@@ -278,6 +317,7 @@ export class Transaction<Own extends Connections = Connections> {
   async* #rows<Row>(resource: string, sql: string, parameters: readonly Parameter[], extra: readonly unknown[],
     onMore: (more: Pick<Result, 'moreResults'>) => void): AsyncGenerator<Row, void, void> {
     checkNoMore('tx.stream(resource, sql, [parameters])', extra);
+    if (this.#promotion) await this.#promotion.run();
     let columns, read;
     for await (const part of this.#branch(resource).stream({sql, parameters})) {
       if (part.columns !== columns || !read) read = rowReader(columns = part.columns, this.#links.dates);

@@ -60,6 +60,8 @@ export class Coordinators {
   severalGroups = false;
   /** Counts the signs that a leader may have been lost, and its transactions with it. */
   disruptions = 0;
+  /** A promotion has found no leader, and no call has succeeded since. */
+  leaderless = false;
 
   constructor(endpoints: readonly string[], readonly tls: TlsOptions | undefined, readonly tryTimeoutMs: number) {
     if (endpoints.length === 0 || endpoints.length > NODES_MAX) {
@@ -91,6 +93,7 @@ export class Coordinators {
         if (this.#nodes.length > 1 && !node.isDirect && !await node.dialled(DIAL_PATIENCE_MS)) throw NOT_DIALLED;
         const reply = await node.call(method, bytes, {timeoutMs, signal, headers});
         this.#avoided.delete(node);
+        this.leaderless = false;
         this.#remember(group, node);
         if (settled(reply)) return {reply, endpoint: node.endpoint};
         failure = toFailure(NOT_SETTLED, doing);

@@ -5,6 +5,9 @@ import {invalid} from './errors.js';
 /** The header, or the key of gRPC's metadata, that carries it. */
 export const TRANSACTION_HEADER = 'assent-transaction';
 
+/** Stands for the gtrid in the test mode. No coordinator accepts it. */
+export const TEST_GTRID = 'test-mode';
+
 const BYTES_MAX = 256;
 const REMAINING_MAX_MS = 24 * 3_600_000;
 

@@ -10,11 +10,13 @@ export interface LocalCall { owner?: object }
 export interface ScopeOwner { readonly suspended: boolean }
 
 export interface Scope<Owner extends ScopeOwner = ScopeOwner> {
-  readonly tx: {readonly gtrid: string; afterCommit(hook: () => unknown): void};
+  readonly tx: {afterCommit(hook: () => unknown): void};
   readonly enlistments: Owner;
   readonly parent: Scope | undefined;
   /** Outermost first. */
   readonly localCalls: readonly LocalCall[];
+  /** The member of `client.scope` whose framework is checking out its connection. */
+  readonly opening?: object;
 }
 
 /** A call that `client.close` waits for. */
@@ -45,6 +47,11 @@ export function inLocalCall<T>(work: () => T): T {
   return scope ? enter({...scope, localCalls: [...scope.localCalls, {}]}, work) : work();
 }
 
+export function opening<T>(member: object, work: () => T): T {
+  const scope = currentScope();
+  return enter(scope && {...scope, opening: member}, work);
+}
+
 /** The innermost enclosing scope that matches. */
 export function findScope<Owner extends ScopeOwner>(matches: (owner: Owner) => boolean): Scope<Owner> | undefined {
   let scope = currentScope();
@@ -52,8 +59,8 @@ export function findScope<Owner extends ScopeOwner>(matches: (owner: Owner) => b
   return scope as Scope<Owner> | undefined;
 }
 
-export const nestedTransaction = ({tx}: Scope): Error => invalid('a transaction that begins inside transaction ' +
-  `${tx.gtrid} would commit independently of it: work in currentTransaction(), or wrap the call in outside()`);
+export const nestedTransaction = (gtrid: string): Error => invalid('a transaction that begins inside transaction ' +
+  `${gtrid} would commit independently of it: work in currentTransaction(), or wrap the call in outside()`);
 
 /** A socket keeps the scope in which it was opened, so pools must always be called through this function. */
 export const unscoped = <T>(work: () => T): T => storage.run(undefined, work);

@@ -31,7 +31,7 @@ export function withKysely(postgres, url = urlOf(postgres)) {
   const pool = poolOf(postgres, url);
   const db = new Kysely({dialect: new (postgres ? PostgresDialect : MysqlDialect)({pool})});
   return {
-    source: pool, close: () => db.destroy(),
+    source: pool, db, close: () => db.destroy(),
     add: (id, local = db) => local.insertInto('items').values({id, n: 0}).execute(),
     get: async (local = db) => (await local.selectFrom('items').select('n').executeTakeFirst()).n,
     set: (n, local = db) => local.updateTable('items').set({n}).execute(),

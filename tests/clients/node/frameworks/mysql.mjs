@@ -6,3 +6,5 @@ import '../system/isolation.mjs';
 import './isolation.mjs';
 import './orms.mjs';
 import './applications.mjs';
+import '../scopes/pools.mjs';
+import '../scopes/orms.mjs';

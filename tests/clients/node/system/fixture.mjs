@@ -15,6 +15,7 @@ export const OPTIONS = {
   coordinators: process.env.COORDINATORS.split(','),
   agents: {bank_pg: process.env.POSTGRESQL_AGENT, bank_my: process.env.MARIADB_AGENT},
   beginForMs: HANG_TIMEOUT_MS, commitForMs: HANG_TIMEOUT_MS, executeForMs: HANG_TIMEOUT_MS,
+  promoteForMs: HANG_TIMEOUT_MS,
 };
 export const RESOURCES = Object.keys(OPTIONS.agents);
 export const client = new Client(OPTIONS);

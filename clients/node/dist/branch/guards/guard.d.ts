@@ -16,6 +16,8 @@ export declare class Guard {
     lastFailure: AssentError | undefined;
     /** The loss of the connection, which may happen between two statements. */
     lost: AssentError | undefined;
+    /** The application has submitted a statement. */
+    used: boolean;
     constructor(resource: string, fate: Fate, session: BranchSession);
     borrow(localCalls: readonly LocalCall[]): Borrower;
     /** The session may have settings or locks that the application meant to remove: it has discarded the connection, a
@@ -23,6 +25,9 @@ export declare class Guard {
     get dirty(): boolean;
     /** Begins the branch for its first statement, and throws if that may not run. */
     begin(): Promise<void>;
+    get inLocalTransaction(): boolean;
+    /** Runs statements of this client between those of the application. */
+    interpose(work: () => Promise<void>): Promise<void>;
     /** Waits for a stream that the application has read or closed, and that the driver has yet to finish. */
     drainStream(): Promise<void>;
     /** Called before the commit: prevents it unless all work has succeeded. */

@@ -28,6 +28,8 @@ class Guard {
     lastFailure;
     /** The loss of the connection, which may happen between two statements. */
     lost;
+    /** The application has submitted a statement. */
+    used = false;
     #locals;
     #queue = [];
     #running;
@@ -52,6 +54,7 @@ class Guard {
             submit: (operation) => {
                 const kind = operation.kind ?? (0, sql_js_1.classify)(operation.sql, (0, sql_js_1.defaultSyntax)(this.session.postgres));
                 this.#queue.push({ operation, borrower, kind });
+                this.used = true;
                 if (kind !== 'read' && !released && borrower !== this.main)
                     this.#checkouts.add(borrower);
                 this.#advance();
@@ -93,6 +96,23 @@ class Guard {
         }
         if (!this.#active)
             throw this.refusal();
+    }
+    get inLocalTransaction() { return this.#locals.open; }
+    /** Runs statements of this client between those of the application. */
+    async interpose(work) {
+        await this.drainStream();
+        if (this.#running?.call.operation.streams) {
+            throw this.#misuse(`${this.resource}: an open stream or cursor prevents the promotion: await tx.promote() first`);
+        }
+        return new Promise((resolve, reject) => {
+            const operation = {
+                sql: 'the promotion', succeed: resolve, fail: reject,
+                start: (done) => { void work().then(resolve, reject).then(() => { done(); }); },
+            };
+            // The statement that has begun the transaction is running, or has run.
+            this.#queue.unshift({ operation, borrower: this.main, kind: 'protocol' });
+            this.#advance();
+        });
     }
     /** Waits for a stream that the application has read or closed, and that the driver has yet to finish. */
     async drainStream() {
@@ -180,6 +200,9 @@ class Guard {
         const { operation, borrower } = call;
         let { kind } = call;
         await Promise.resolve(); // #advance records the call as running first.
+        // Only then is it known whether the transaction is serializable.
+        if (this.session.native && !this.session.begun)
+            await this.begin();
         const screened = (0, screen_js_1.screen)(operation.sql, kind, this.session);
         if (typeof screened === 'string')
             throw this.#misuse(screened);
@@ -192,7 +215,8 @@ class Guard {
             kind = 'write';
         if (kind === 'write' || kind === 'select' || kind === 'savepoint')
             this.#locals.noteWork(borrower);
-        if (this.failure && kind !== 'rollback' && kind !== 'rollback-to' && kind !== 'protocol') {
+        const databaseRefuses = this.session.native && this.session.postgres && (0, driver_errors_js_1.codeOf)(this.failure?.cause) !== '';
+        if (this.failure && !databaseRefuses && kind !== 'rollback' && kind !== 'rollback-to' && kind !== 'protocol') {
             this.#locals.noteWork(borrower);
             this.#reject(call, new errors_js_1.AssentError('NOT_ACTIVE', 'only a rollback to a savepoint can follow a failed ' +
                 `statement: ${this.failure.message}`, { ...this.#place, cause: this.failure }));
@@ -246,10 +270,12 @@ class Guard {
                     return;
                 this.#interrupt = patch_js_1.ignore;
                 if (error) {
-                    this.failure ??= (0, driver_errors_js_1.driverFailure)('a statement', error, this.#place);
+                    const failure = this.failure ?? (0, driver_errors_js_1.driverFailure)('a statement', error, this.#place);
+                    if (!this.#survives(failure))
+                        this.failure = failure;
                     if ((0, driver_errors_js_1.isSessionBusy)(error))
                         this.#dirty = true;
-                    this.lastFailure = this.failure;
+                    this.lastFailure = failure;
                     this.#locals.noteWork(borrower);
                 }
                 else if (kind === 'rollback-to') {
@@ -270,9 +296,14 @@ class Guard {
             }
         });
     }
+    /** MariaDB and MySQL undo only the statement, unless the error has ended the transaction or the session. */
+    #survives({ cause, retryable, branchCause }) {
+        const { native, postgres } = this.session;
+        return native && !postgres && (0, driver_errors_js_1.codeOf)(cause) !== '' && (!retryable || branchCause === 'LOCK_TIMEOUT');
+    }
     /** A framework's ROLLBACK succeeds, since everything is rolled back; an error would hide the one that caused it. */
     #reject({ operation, borrower, kind }, error) {
-        const cleanup = kind.startsWith('rollback') && this.#locals.has(borrower);
+        const cleanup = kind.startsWith('rollback') && (this.session.native || this.#locals.has(borrower));
         if (!cleanup)
             this.#dirty = true;
         (0, timers_js_1.nextTick)(() => { if (cleanup)

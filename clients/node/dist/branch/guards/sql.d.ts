@@ -12,5 +12,7 @@ export declare function isolationIn(text: string): string | undefined;
 export interface Modes {
     readonly isolation?: string | undefined;
     readonly readOnly?: boolean | undefined;
+    readonly deferrable?: boolean | undefined;
 }
+/** Contains only the modes that the statement names. */
 export declare function modesIn(sql: string, postgres: boolean): Modes;

@@ -70,7 +70,13 @@ function isolationIn(text) {
     const words = text.toUpperCase().replace(/[\s_-]+/g, ' ');
     return exports.ISOLATION_LEVELS.filter((level) => words.includes(level)).at(-1);
 }
+/** Contains only the modes that the statement names. */
 function modesIn(sql, postgres) {
     const words = (0, lexer_js_1.normalize)(sql, (0, exports.defaultSyntax)(postgres)).join(' ');
-    return { isolation: isolationIn(words.includes('_ISOLATION') ? sql : words), readOnly: words.includes('READ ONLY') };
+    const isolation = isolationIn(words.includes('_ISOLATION') ? sql : words);
+    return {
+        ...isolation && { isolation },
+        .../READ (ONLY|WRITE)/.test(words) && { readOnly: words.includes('READ ONLY') },
+        ...words.includes('DEFERRABLE') && { deferrable: !words.includes('NOT DEFERRABLE') },
+    };
 }

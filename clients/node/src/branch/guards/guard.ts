@@ -1,6 +1,6 @@
 // Runs the application's calls on one enlisted connection, one at a time, and records what prevents the commit.
 import type {Borrower, Operation, StatementKind} from '../../drivers/borrower.js';
-import {driverFailure, isSessionBusy} from '../../drivers/driver-errors.js';
+import {codeOf, driverFailure, isSessionBusy} from '../../drivers/driver-errors.js';
 import {AssentError, messageOf} from '../../values/errors.js';
 import {ignore} from '../../values/patch.js';
 import type {LocalCall} from '../../values/scope.js';
@@ -36,6 +36,8 @@ export class Guard {
   lastFailure: AssentError | undefined;
   /** The loss of the connection, which may happen between two statements. */
   lost: AssentError | undefined;
+  /** The application has submitted a statement. */
+  used = false;
   readonly #locals: LocalTransactions;
   #queue: Call[] = [];
   #running: {readonly call: Call; readonly finished: Promise<void>} | undefined;
@@ -59,6 +61,7 @@ export class Guard {
       submit: (operation) => {
         const kind = operation.kind ?? classify(operation.sql, defaultSyntax(this.session.postgres));
         this.#queue.push({operation, borrower, kind});
+        this.used = true;
         if (kind !== 'read' && !released && borrower !== this.main) this.#checkouts.add(borrower);
         this.#advance();
       },
@@ -95,6 +98,25 @@ export class Guard {
       this.#beginning = false;
     }
     if (!this.#active) throw this.refusal();
+  }
+
+  get inLocalTransaction(): boolean { return this.#locals.open; }
+
+  /** Runs statements of this client between those of the application. */
+  async interpose(work: () => Promise<void>): Promise<void> {
+    await this.drainStream();
+    if (this.#running?.call.operation.streams) {
+      throw this.#misuse(`${this.resource}: an open stream or cursor prevents the promotion: await tx.promote() first`);
+    }
+    return new Promise((resolve, reject) => {
+      const operation: Operation = {
+        sql: 'the promotion', succeed: resolve, fail: reject,
+        start: (done) => { void work().then(resolve, reject).then(() => { done(); }); },
+      };
+      // The statement that has begun the transaction is running, or has run.
+      this.#queue.unshift({operation, borrower: this.main, kind: 'protocol'});
+      this.#advance();
+    });
   }
 
   /** Waits for a stream that the application has read or closed, and that the driver has yet to finish. */
@@ -182,6 +204,8 @@ export class Guard {
     const {operation, borrower} = call;
     let {kind} = call;
     await Promise.resolve();  // #advance records the call as running first.
+    // Only then is it known whether the transaction is serializable.
+    if (this.session.native && !this.session.begun) await this.begin();
     const screened = screen(operation.sql, kind, this.session);
     if (typeof screened === 'string') throw this.#misuse(screened);
     if (!this.session.begun || this.#beginning) await this.begin();
@@ -189,7 +213,8 @@ export class Guard {
     if (refused) throw this.#misuse(refused);
     if (screened && kind === 'forbidden') kind = 'write';
     if (kind === 'write' || kind === 'select' || kind === 'savepoint') this.#locals.noteWork(borrower);
-    if (this.failure && kind !== 'rollback' && kind !== 'rollback-to' && kind !== 'protocol') {
+    const databaseRefuses = this.session.native && this.session.postgres && codeOf(this.failure?.cause) !== '';
+    if (this.failure && !databaseRefuses && kind !== 'rollback' && kind !== 'rollback-to' && kind !== 'protocol') {
       this.#locals.noteWork(borrower);
       this.#reject(call, new AssentError('NOT_ACTIVE', 'only a rollback to a savepoint can follow a failed ' +
         `statement: ${this.failure.message}`, {...this.#place, cause: this.failure}));
@@ -238,9 +263,10 @@ export class Guard {
         if (this.#interrupt !== interrupt) return;
         this.#interrupt = ignore;
         if (error) {
-          this.failure ??= driverFailure('a statement', error, this.#place);
+          const failure = this.failure ?? driverFailure('a statement', error, this.#place);
+          if (!this.#survives(failure)) this.failure = failure;
           if (isSessionBusy(error)) this.#dirty = true;
-          this.lastFailure = this.failure;
+          this.lastFailure = failure;
           this.#locals.noteWork(borrower);
         } else if (kind === 'rollback-to') {
           this.failure = undefined;
@@ -260,9 +286,15 @@ export class Guard {
     });
   }
 
+  /** MariaDB and MySQL undo only the statement, unless the error has ended the transaction or the session. */
+  #survives({cause, retryable, branchCause}: AssentError): boolean {
+    const {native, postgres} = this.session;
+    return native && !postgres && codeOf(cause) !== '' && (!retryable || branchCause === 'LOCK_TIMEOUT');
+  }
+
   /** A framework's ROLLBACK succeeds, since everything is rolled back; an error would hide the one that caused it. */
   #reject({operation, borrower, kind}: Call, error: unknown): void {
-    const cleanup = kind.startsWith('rollback') && this.#locals.has(borrower);
+    const cleanup = kind.startsWith('rollback') && (this.session.native || this.#locals.has(borrower));
     if (!cleanup) this.#dirty = true;
     nextTick(() => { if (cleanup) operation.succeed(); else operation.fail(error); });
   }

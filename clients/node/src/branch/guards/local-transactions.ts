@@ -11,6 +11,8 @@ export interface BranchSession {
   /** Across databases. Its level must not change. */
   readonly serializable: boolean;
   readonly begun: boolean;
+  /** It is a member of a scope: a caught error has the effect that it has in the database. */
+  readonly native: boolean;
   begin(): Promise<void>;
   run(sql: string): Promise<unknown>;
   /** Only before the first statement. */

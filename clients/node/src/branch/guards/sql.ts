@@ -70,9 +70,16 @@ export function isolationIn(text: string): string | undefined {
 export interface Modes {
   readonly isolation?: string | undefined;
   readonly readOnly?: boolean | undefined;
+  readonly deferrable?: boolean | undefined;
 }
 
+/** Contains only the modes that the statement names. */
 export function modesIn(sql: string, postgres: boolean): Modes {
   const words = normalize(sql, defaultSyntax(postgres)).join(' ');
-  return {isolation: isolationIn(words.includes('_ISOLATION') ? sql : words), readOnly: words.includes('READ ONLY')};
+  const isolation = isolationIn(words.includes('_ISOLATION') ? sql : words);
+  return {
+    ...isolation && {isolation},
+    .../READ (ONLY|WRITE)/.test(words) && {readOnly: words.includes('READ ONLY')},
+    ...words.includes('DEFERRABLE') && {deferrable: !words.includes('NOT DEFERRABLE')},
+  };
 }

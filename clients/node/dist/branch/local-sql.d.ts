@@ -1,0 +1,8 @@
+import type { Driver } from '../drivers/driver.js';
+import type { Registered } from './branch-sql.js';
+/** No server checks the name of a resource before the promotion, and XA START contains it. */
+export declare function checkResourceName(resource: string): void;
+/** Describes a new local transaction in the form of a branch, with an empty gid. */
+export declare function localTransaction(resource: string, family: Driver['family']): Registered;
+/** Replaces each "{}" in the texts of `value`. */
+export declare function fillIn<T>(value: T, identity: string): T;

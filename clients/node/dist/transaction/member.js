@@ -1,0 +1,167 @@
+"use strict";
+Object.defineProperty(exports, "__esModule", { value: true });
+exports.Member = void 0;
+// One database transaction of a scope. A framework runs it as usual, on a handle that is bound to one connection. Its
+// BEGIN takes effect with the first statement, and its COMMIT returns when the outcome of the scope is known.
+const connections_js_1 = require("../branch/connections.js");
+const sql_js_1 = require("../branch/guards/sql.js");
+const handle_js_1 = require("../drivers/handle.js");
+const errors_js_1 = require("../values/errors.js");
+const patch_js_1 = require("../values/patch.js");
+const timers_js_1 = require("../values/timers.js");
+class Member {
+    resource;
+    enlistments;
+    keepsConnection;
+    stage = 'opening';
+    /** Set by the framework's BEGIN. */
+    branch;
+    #lending = false;
+    #modes = {};
+    /** The framework's COMMIT or ROLLBACK has returned. */
+    #over = false;
+    #committing = (0, patch_js_1.deferred)();
+    #verdict = (0, patch_js_1.deferred)();
+    /** `keepsConnection`: the framework's hooks may use the connection after the transaction, until they release it. */
+    constructor(resource, enlistments, keepsConnection) {
+        this.resource = resource;
+        this.enlistments = enlistments;
+        this.keepsConnection = keepsConnection;
+    }
+    /** Resolves when the framework has flushed its changes and has sent COMMIT. */
+    get committing() { return this.#committing.promise; }
+    /** Lets that COMMIT succeed, or fail with `error`. Only the first call counts. */
+    settle(error) { this.#verdict.resolve(error); }
+    /** Serves the framework's checkout. Undefined: it is another checkout, such as one of a hook. */
+    lend(pool) {
+        if (this.#lending || this.stage !== 'opening')
+            return undefined;
+        this.#lending = true;
+        return this.#lend(pool).catch((error) => {
+            this.#lending = false;
+            throw error;
+        });
+    }
+    async #lend(pool) {
+        const released = (0, patch_js_1.deferred)();
+        let lent = true;
+        const lease = async () => {
+            const real = await pool.lease();
+            return !this.keepsConnection ? real : { connection: real.connection, release: (closed) => closed || !this.branch ?
+                    real.release(closed) : released.promise.then(() => real.release(false)) };
+        };
+        const { signal } = this.enlistments.fate;
+        const held = await connections_js_1.Held.take(this.resource, pool, { ...pool, lease }, Infinity, signal, 'later');
+        const release = (discard) => {
+            if (!lent)
+                return;
+            lent = false;
+            released.resolve(undefined);
+            if (this.branch?.held === held) {
+                this.branch.guard.main.release(discard);
+                return;
+            }
+            if (discard)
+                held.close();
+            held.release();
+            this.#lending = false;
+        };
+        const borrower = {
+            localCalls: [], readOnly: false, release,
+            submit: (operation) => {
+                if (this.branch?.held !== held)
+                    this.#beforeBegin(operation, held, lent ? release : undefined);
+                else
+                    this.#inside(operation, this.branch, lent && this.keepsConnection);
+            },
+            abort: (why) => {
+                if (this.branch?.held === held)
+                    this.branch.guard.main.abort(why);
+                release(true);
+            },
+        };
+        return (0, handle_js_1.makeHandle)(held.driver.connection, borrower);
+    }
+    /** `release` is unset once the connection is back in its pool. */
+    #beforeBegin(operation, held, release) {
+        const postgres = held.driver.family === 'pg';
+        const kind = operation.kind ?? (0, sql_js_1.classify)(operation.sql, (0, sql_js_1.defaultSyntax)(postgres));
+        if (!release || this.enlistments.fate.ended) {
+            release?.(); // Not every framework does so after a failed BEGIN.
+            fail(operation, new errors_js_1.AssentError('NOT_ACTIVE', `${this.resource}: the connection is no longer checked out`));
+        }
+        else if (kind === 'begin' || kind === 'set-transaction') {
+            this.#noteModes(operation.sql, postgres);
+            if (kind === 'begin')
+                this.branch = this.enlistments.addMember(this.resource, held, this.#modes);
+            succeed(operation);
+        }
+        else {
+            send(operation);
+        }
+    }
+    #inside(operation, branch, keptForHooks) {
+        const { guard, postgres } = branch;
+        const kind = operation.kind ?? (0, sql_js_1.classify)(operation.sql, (0, sql_js_1.defaultSyntax)(postgres));
+        if (kind === 'commit' && this.stage === 'returned') {
+            this.#commit(operation);
+        }
+        else if (kind === 'rollback' && !(this.stage === 'running' && guard.inLocalTransaction)) {
+            this.#rollBack(operation, branch);
+        }
+        else if (this.#over && keptForHooks && !branch.held.closed) {
+            send(operation);
+        }
+        else if (kind === 'set-transaction' && !guard.used) {
+            branch.setModes(this.#noteModes(operation.sql, postgres));
+            succeed(operation);
+        }
+        else {
+            guard.main.submit({ ...operation, kind });
+        }
+    }
+    #noteModes(sql, postgres) {
+        return this.#modes = { ...this.#modes, ...(0, sql_js_1.modesIn)(sql, postgres) };
+    }
+    #commit(operation) {
+        this.#committing.resolve(undefined);
+        void this.#verdict.promise.then((error) => {
+            this.#over = true;
+            if (error === undefined)
+                succeed(operation);
+            else
+                fail(operation, error);
+        });
+    }
+    /** Unless the commit has started, it succeeds, because an error would hide the one that has caused it. */
+    #rollBack(operation, branch) {
+        const { fate } = this.enlistments;
+        if (fate.ended && fate.mayCommit() && !this.#over) {
+            fail(operation, branch.guard.refusal());
+            return;
+        }
+        // An error of the callback will be the cause. Otherwise a flush has failed, or the framework has given up.
+        if (this.stage !== 'threw' && !fate.ended) {
+            const { failure, lastFailure } = branch.guard;
+            const cause = failure ?? (this.stage === 'returned' && lastFailure?.retryable ? lastFailure : undefined);
+            fate.doom(cause ? 'BRANCH_VOTED_NO' : 'CLIENT_ROLLBACK', cause ??
+                new errors_js_1.AssentError('NOT_ACTIVE', `the transaction on ${this.resource} was rolled back`, { gtrid: fate.gtrid }));
+        }
+        void (fate.ended ? Promise.resolve() : branch.abandon()).then(() => {
+            this.#over = true;
+            succeed(operation);
+        });
+    }
+}
+exports.Member = Member;
+// The driver's callbacks run outside promise chains, so that their exceptions are uncaught, as with the driver.
+const succeed = (operation) => { (0, timers_js_1.nextTick)(() => { operation.succeed(); }); };
+const fail = (operation, error) => { (0, timers_js_1.nextTick)(() => { operation.fail(error); }); };
+function send(operation) {
+    try {
+        operation.start(patch_js_1.ignore);
+    }
+    catch (error) {
+        fail(operation, error);
+    }
+}

@@ -1,0 +1,17 @@
+import type { Links } from '../branch/links.js';
+import type { OwnBranch } from '../branch/own-branch.js';
+import type { BeginOptions } from './begin-options.js';
+import type { State } from './state.js';
+export declare class Promotion {
+    #private;
+    readonly fate: State;
+    readonly links: Links;
+    readonly options: BeginOptions;
+    /** The gtrid may be revealed. */
+    done: boolean;
+    constructor(fate: State, links: Links, options: BeginOptions);
+    /** Called before the first statement on a connection. False: it must be enlisted in the global transaction. */
+    keepsLocal(branch: OwnBranch): Promise<boolean>;
+    /** Promotes the transaction once. A failure prevents the commit. */
+    run(): Promise<void>;
+}

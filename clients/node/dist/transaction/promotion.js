@@ -1,0 +1,117 @@
+"use strict";
+Object.defineProperty(exports, "__esModule", { value: true });
+exports.Promotion = void 0;
+const messages_js_1 = require("../generated/messages.js");
+const reports_js_1 = require("../transport/reports.js");
+const errors_js_1 = require("../values/errors.js");
+const patch_js_1 = require("../values/patch.js");
+const time_js_1 = require("../values/time.js");
+const begin_calls_js_1 = require("./begin-calls.js");
+const begin_plan_js_1 = require("./begin-plan.js");
+/** The clients in which a promotion is waiting for a leader that an earlier one did not find. */
+const probing = new WeakSet();
+class PromotionPlan extends begin_plan_js_1.BeginPlan {
+    first;
+    constructor(links, options, first) {
+        super(links, options, new Map());
+        this.first = first;
+    }
+    get kind() { return undefined; }
+    request() {
+        const { first } = this;
+        const branches = first && [{ resource: first.resource,
+                appHeld: { ...first.held.session.describe('APP'), promoted: true, localName: first.branch.localName } }];
+        return { ...super.request(), branches };
+    }
+}
+class Promotion {
+    fate;
+    links;
+    options;
+    /** The gtrid may be revealed. */
+    done = false;
+    #first;
+    #running;
+    constructor(fate, links, options) {
+        this.fate = fate;
+        this.links = links;
+        this.options = options;
+    }
+    /** Called before the first statement on a connection. False: it must be enlisted in the global transaction. */
+    async keepsLocal(branch) {
+        // The SQL dialect of an OwnConnection is known only to the servers.
+        const known = branch.held.driver.family !== 'custom';
+        if (known && this.links.testMode)
+            return true;
+        if (known && !this.#first && !this.#running) {
+            this.#first = branch;
+            return true;
+        }
+        await this.run();
+        return known && branch.modes.readOnly === true;
+    }
+    /** Promotes the transaction once. A failure prevents the commit. */
+    run() {
+        return this.#running ??= this.#promote().catch((thrown) => {
+            const error = thrown instanceof time_js_1.Interrupted ? thrown.reason : thrown;
+            this.fate.doom('CLIENT_ROLLBACK', error);
+            throw error;
+        });
+    }
+    async #promote() {
+        const { fate } = this;
+        const first = this.#first;
+        this.links.needsCluster('a global transaction');
+        fate.checkTakesWork();
+        if (first && !first.modes.readOnly)
+            await first.promote(() => this.#begin(first));
+        else
+            await this.#begin(undefined);
+        first?.watchDeadline();
+        this.done = true;
+    }
+    async #begin(first) {
+        const { fate, links, options } = this;
+        const { left } = fate.deadline;
+        if (left === 0)
+            fate.expire();
+        fate.checkTakesWork();
+        const timeoutMs = left === Infinity ? undefined : left;
+        const obtained = await this.#obtain(new PromotionPlan(links, { ...options, timeoutMs }, first));
+        const { gtrid, token, branches } = obtained.begun.reply;
+        if (fate.ended) { // It was rolled back meanwhile, as a local transaction.
+            links.coordinators.call(messages_js_1.Rollback, { gtrid, token }, { giveUp: new time_js_1.Deadline(reports_js_1.REPORT_FOR_MS) }).catch(patch_js_1.ignore);
+        }
+        else {
+            fate.adopt(obtained);
+            fate.pinned = fate.enforcesDeadline = true;
+            fate.deadline = new time_js_1.Deadline(Math.min(fate.deadline.left, obtained.remainingMs));
+        }
+        fate.checkTakesWork();
+        return branches[0];
+    }
+    /** A waiting promotion holds a connection and locks, so only one waits during an outage. */
+    async #obtain(plan) {
+        const { fate: { gtrid, signal }, links } = this;
+        const probes = links.coordinators.leaderless;
+        const unavailable = (why) => new errors_js_1.AssentError('UNAVAILABLE', `the transaction could not become global: ${why}`, { gtrid, retryable: true });
+        if (probes && probing.has(links))
+            throw unavailable('no coordinator has responded since the last attempt');
+        if (probes)
+            probing.add(links);
+        try {
+            return await (0, begin_calls_js_1.obtain)(plan, links.promoteForMs, signal);
+        }
+        catch (error) {
+            if (!(error instanceof errors_js_1.AssentError && error.code === 'UNAVAILABLE'))
+                throw error;
+            links.coordinators.leaderless = true;
+            throw unavailable(error.message);
+        }
+        finally {
+            if (probes)
+                probing.delete(links);
+        }
+    }
+}
+exports.Promotion = Promotion;

@@ -1,0 +1,160 @@
+// One database transaction of a scope. A framework runs it as usual, on a handle that is bound to one connection. Its
+// BEGIN takes effect with the first statement, and its COMMIT returns when the outcome of the scope is known.
+import {Held} from '../branch/connections.js';
+import {classify, defaultSyntax, modesIn, type Modes} from '../branch/guards/sql.js';
+import type {OwnBranch} from '../branch/own-branch.js';
+import type {Lease, Pool} from '../branch/pool.js';
+import type {Borrower, Operation} from '../drivers/borrower.js';
+import {makeHandle} from '../drivers/handle.js';
+import {AssentError} from '../values/errors.js';
+import {deferred, ignore} from '../values/patch.js';
+import {nextTick} from '../values/timers.js';
+import type {Enlistments} from './enlistments.js';
+
+/** The stage of the callback that the framework calls inside its transaction. */
+export type Stage = 'opening' | 'running' | 'returned' | 'threw';
+
+export class Member {
+  stage: Stage = 'opening';
+  /** Set by the framework's BEGIN. */
+  branch: OwnBranch | undefined;
+  #lending = false;
+  #modes: Modes = {};
+  /** The framework's COMMIT or ROLLBACK has returned. */
+  #over = false;
+  readonly #committing = deferred<undefined>();
+  readonly #verdict = deferred<unknown>();
+
+  /** `keepsConnection`: the framework's hooks may use the connection after the transaction, until they release it. */
+  constructor(readonly resource: string, readonly enlistments: Enlistments, readonly keepsConnection: boolean) {}
+
+  /** Resolves when the framework has flushed its changes and has sent COMMIT. */
+  get committing(): Promise<unknown> { return this.#committing.promise; }
+
+  /** Lets that COMMIT succeed, or fail with `error`. Only the first call counts. */
+  settle(error?: unknown): void { this.#verdict.resolve(error); }
+
+  /** Serves the framework's checkout. Undefined: it is another checkout, such as one of a hook. */
+  lend(pool: Pool): Promise<object> | undefined {
+    if (this.#lending || this.stage !== 'opening') return undefined;
+    this.#lending = true;
+    return this.#lend(pool).catch((error: unknown) => {
+      this.#lending = false;
+      throw error;
+    });
+  }
+
+  async #lend(pool: Pool): Promise<object> {
+    const released = deferred<undefined>();
+    let lent = true;
+    const lease = async (): Promise<Lease> => {
+      const real = await pool.lease();
+      return !this.keepsConnection ? real : {connection: real.connection, release: (closed) => closed || !this.branch ?
+        real.release(closed) : released.promise.then(() => real.release(false))};
+    };
+    const {signal} = this.enlistments.fate;
+    const held = await Held.take(this.resource, pool, {...pool, lease}, Infinity, signal, 'later');
+    const release = (discard?: boolean): void => {
+      if (!lent) return;
+      lent = false;
+      released.resolve(undefined);
+      if (this.branch?.held === held) {
+        this.branch.guard.main.release(discard);
+        return;
+      }
+      if (discard) held.close();
+      held.release();
+      this.#lending = false;
+    };
+    const borrower: Borrower = {
+      localCalls: [], readOnly: false, release,
+      submit: (operation) => {
+        if (this.branch?.held !== held) this.#beforeBegin(operation, held, lent ? release : undefined);
+        else this.#inside(operation, this.branch, lent && this.keepsConnection);
+      },
+      abort: (why) => {
+        if (this.branch?.held === held) this.branch.guard.main.abort(why);
+        release(true);
+      },
+    };
+    return makeHandle(held.driver.connection, borrower);
+  }
+
+  /** `release` is unset once the connection is back in its pool. */
+  #beforeBegin(operation: Operation, held: Held, release: (() => void) | undefined): void {
+    const postgres = held.driver.family === 'pg';
+    const kind = operation.kind ?? classify(operation.sql, defaultSyntax(postgres));
+    if (!release || this.enlistments.fate.ended) {
+      release?.();  // Not every framework does so after a failed BEGIN.
+      fail(operation, new AssentError('NOT_ACTIVE', `${this.resource}: the connection is no longer checked out`));
+    } else if (kind === 'begin' || kind === 'set-transaction') {
+      this.#noteModes(operation.sql, postgres);
+      if (kind === 'begin') this.branch = this.enlistments.addMember(this.resource, held, this.#modes);
+      succeed(operation);
+    } else {
+      send(operation);
+    }
+  }
+
+  #inside(operation: Operation, branch: OwnBranch, keptForHooks: boolean): void {
+    const {guard, postgres} = branch;
+    const kind = operation.kind ?? classify(operation.sql, defaultSyntax(postgres));
+    if (kind === 'commit' && this.stage === 'returned') {
+      this.#commit(operation);
+    } else if (kind === 'rollback' && !(this.stage === 'running' && guard.inLocalTransaction)) {
+      this.#rollBack(operation, branch);
+    } else if (this.#over && keptForHooks && !branch.held.closed) {
+      send(operation);
+    } else if (kind === 'set-transaction' && !guard.used) {
+      branch.setModes(this.#noteModes(operation.sql, postgres));
+      succeed(operation);
+    } else {
+      guard.main.submit({...operation, kind});
+    }
+  }
+
+  #noteModes(sql: string, postgres: boolean): Modes {
+    return this.#modes = {...this.#modes, ...modesIn(sql, postgres)};
+  }
+
+  #commit(operation: Operation): void {
+    this.#committing.resolve(undefined);
+    void this.#verdict.promise.then((error) => {
+      this.#over = true;
+      if (error === undefined) succeed(operation);
+      else fail(operation, error);
+    });
+  }
+
+  /** Unless the commit has started, it succeeds, because an error would hide the one that has caused it. */
+  #rollBack(operation: Operation, branch: OwnBranch): void {
+    const {fate} = this.enlistments;
+    if (fate.ended && fate.mayCommit() && !this.#over) {
+      fail(operation, branch.guard.refusal());
+      return;
+    }
+    // An error of the callback will be the cause. Otherwise a flush has failed, or the framework has given up.
+    if (this.stage !== 'threw' && !fate.ended) {
+      const {failure, lastFailure} = branch.guard;
+      const cause = failure ?? (this.stage === 'returned' && lastFailure?.retryable ? lastFailure : undefined);
+      fate.doom(cause ? 'BRANCH_VOTED_NO' : 'CLIENT_ROLLBACK', cause ??
+        new AssentError('NOT_ACTIVE', `the transaction on ${this.resource} was rolled back`, {gtrid: fate.gtrid}));
+    }
+    void (fate.ended ? Promise.resolve() : branch.abandon()).then(() => {
+      this.#over = true;
+      succeed(operation);
+    });
+  }
+}
+
+// The driver's callbacks run outside promise chains, so that their exceptions are uncaught, as with the driver.
+const succeed = (operation: Operation): void => { nextTick(() => { operation.succeed(); }); };
+const fail = (operation: Operation, error: unknown): void => { nextTick(() => { operation.fail(error); }); };
+
+function send(operation: Operation): void {
+  try {
+    operation.start(ignore);
+  } catch (error) {
+    fail(operation, error);
+  }
+}

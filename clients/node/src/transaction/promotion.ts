@@ -1,0 +1,112 @@
+// Makes a local transaction global, when it needs a second database or its gtrid (docs/internals/promotion.md).
+import type {Registered} from '../branch/branch-sql.js';
+import type {Links} from '../branch/links.js';
+import type {OwnBranch} from '../branch/own-branch.js';
+import {Rollback, type BeginRequest} from '../generated/messages.js';
+import {REPORT_FOR_MS} from '../transport/reports.js';
+import {AssentError} from '../values/errors.js';
+import {ignore} from '../values/patch.js';
+import {Deadline, Interrupted} from '../values/time.js';
+import type {Draft} from '../wire/codec.js';
+import {obtain, type Obtained} from './begin-calls.js';
+import type {BeginOptions} from './begin-options.js';
+import {BeginPlan} from './begin-plan.js';
+import type {State} from './state.js';
+
+/** The clients in which a promotion is waiting for a leader that an earlier one did not find. */
+const probing = new WeakSet<Links>();
+
+class PromotionPlan extends BeginPlan {
+  constructor(links: Links, options: BeginOptions, readonly first: OwnBranch | undefined) {
+    super(links, options, new Map());
+  }
+
+  override get kind(): undefined { return undefined; }
+
+  override request(): Draft<BeginRequest> {
+    const {first} = this;
+    const branches = first && [{resource: first.resource,
+      appHeld: {...first.held.session.describe('APP'), promoted: true, localName: first.branch.localName}}];
+    return {...super.request(), branches};
+  }
+}
+
+export class Promotion {
+  /** The gtrid may be revealed. */
+  done = false;
+  #first: OwnBranch | undefined;
+  #running: Promise<void> | undefined;
+
+  constructor(readonly fate: State, readonly links: Links, readonly options: BeginOptions) {}
+
+  /** Called before the first statement on a connection. False: it must be enlisted in the global transaction. */
+  async keepsLocal(branch: OwnBranch): Promise<boolean> {
+    // The SQL dialect of an OwnConnection is known only to the servers.
+    const known = branch.held.driver.family !== 'custom';
+    if (known && this.links.testMode) return true;
+    if (known && !this.#first && !this.#running) {
+      this.#first = branch;
+      return true;
+    }
+    await this.run();
+    return known && branch.modes.readOnly === true;
+  }
+
+  /** Promotes the transaction once. A failure prevents the commit. */
+  run(): Promise<void> {
+    return this.#running ??= this.#promote().catch((thrown: unknown) => {
+      const error = thrown instanceof Interrupted ? thrown.reason : thrown;
+      this.fate.doom('CLIENT_ROLLBACK', error);
+      throw error;
+    });
+  }
+
+  async #promote(): Promise<void> {
+    const {fate} = this;
+    const first = this.#first;
+    this.links.needsCluster('a global transaction');
+    fate.checkTakesWork();
+    if (first && !first.modes.readOnly) await first.promote(() => this.#begin(first));
+    else await this.#begin(undefined);
+    first?.watchDeadline();
+    this.done = true;
+  }
+
+  async #begin(first: OwnBranch | undefined): Promise<Registered | undefined> {
+    const {fate, links, options} = this;
+    const {left} = fate.deadline;
+    if (left === 0) fate.expire();
+    fate.checkTakesWork();
+    const timeoutMs = left === Infinity ? undefined : left;
+    const obtained = await this.#obtain(new PromotionPlan(links, {...options, timeoutMs}, first));
+    const {gtrid, token, branches} = obtained.begun.reply;
+    if (fate.ended) {  // It was rolled back meanwhile, as a local transaction.
+      links.coordinators.call(Rollback, {gtrid, token}, {giveUp: new Deadline(REPORT_FOR_MS)}).catch(ignore);
+    } else {
+      fate.adopt(obtained);
+      fate.pinned = fate.enforcesDeadline = true;
+      fate.deadline = new Deadline(Math.min(fate.deadline.left, obtained.remainingMs));
+    }
+    fate.checkTakesWork();
+    return branches[0];
+  }
+
+  /** A waiting promotion holds a connection and locks, so only one waits during an outage. */
+  async #obtain(plan: BeginPlan): Promise<Obtained> {
+    const {fate: {gtrid, signal}, links} = this;
+    const probes = links.coordinators.leaderless;
+    const unavailable = (why: string): AssentError => new AssentError('UNAVAILABLE',
+      `the transaction could not become global: ${why}`, {gtrid, retryable: true});
+    if (probes && probing.has(links)) throw unavailable('no coordinator has responded since the last attempt');
+    if (probes) probing.add(links);
+    try {
+      return await obtain(plan, links.promoteForMs, signal);
+    } catch (error) {
+      if (!(error instanceof AssentError && error.code === 'UNAVAILABLE')) throw error;
+      links.coordinators.leaderless = true;
+      throw unavailable(error.message);
+    } finally {
+      if (probes) probing.delete(links);
+    }
+  }
+}

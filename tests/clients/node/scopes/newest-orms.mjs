@@ -1,0 +1,41 @@
+// client.scope with Prisma and MikroORM, whose releases need a current Node.js.
+import assert from 'node:assert/strict';
+import {assertKept, client, fail, ignore, RESOURCES, test, waitUntil} from '../system/fixture.mjs';
+import {contract, hooks} from './contract.mjs';
+import {assertBoth} from './fixture.mjs';
+import {withMikroOrm} from './mikro-orm.mjs';
+import {open} from './models.mjs';
+import {withPrisma} from './prisma.mjs';
+
+for (const resource of RESOURCES) {
+  for (const create of [withPrisma, withMikroOrm]) contract(create, resource);
+  hooks(withMikroOrm, resource);
+}
+
+test('scope: every instance of MikroORM flushes before any database prepares', async (t) => {
+  const [orders, stock] = await Promise.all(RESOURCES.map((resource) => open(t, withMikroOrm, resource)));
+  await orders.add(7);
+  const persist = (id) => client.scope({bank_pg: orders.source, bank_my: stock.source}, () => {
+    // The global entity managers follow MikroORM's own context.
+    for (const {source, Item} of [orders, stock]) source.create(Item, {id, n: 0});
+  });
+  await persist(1);
+  await assert.rejects(persist(7), {name: 'UniqueConstraintViolationException'});
+  await assertKept('bank_pg', [1, 7]);
+  await assertKept('bank_my', [1]);
+});
+
+test("scope: Prisma's timeout rolls back every database", async (t) => {
+  const [orders, stock] = await Promise.all(RESOURCES.map((resource) => open(t, withPrisma, resource)));
+  await assert.rejects(client.scope({bank_pg: orders.source, bank_my: stock.source}, async (all) => {
+    await stock.add(1, all.bank_my);
+    await waitUntil(() => all.bank_pg.items.count().then(ignore, () => true));
+  }, {transactionOptions: {bank_pg: {timeout: 50}}}));
+  await assertBoth([]);
+});
+
+test('scope: Prisma on a pool that the client does not know is refused', async (t) => {
+  const {db, close} = withPrisma(true);
+  t.after(close);
+  await assert.rejects(client.scope({bank_pg: db}, fail), /client\.manage\(pool\)/);
+});

@@ -1,0 +1,51 @@
+// client.scope with Knex, Kysely, Drizzle, TypeORM and Sequelize.
+import assert from 'node:assert/strict';
+import * as models from '../frameworks/models.mjs';
+import {ABORTED, assertKept, client, fail, ignore, RESOURCES, test} from '../system/fixture.mjs';
+import {contract, hooks} from './contract.mjs';
+import {withoutServers} from './fixture.mjs';
+import {open} from './models.mjs';
+
+const {withDrizzle, withKnex, withKysely, withSequelize, withTypeorm} = models;
+
+const withKnexHooks = (postgres) =>
+  ({...withKnex(postgres), onCommit: (hook, trx) => trx.executionPromise.then(hook, ignore)});
+
+for (const resource of RESOURCES) {
+  for (const create of [withDrizzle, withKnex, withKysely, withSequelize, withTypeorm]) contract(create, resource);
+  for (const create of [withKnexHooks, withSequelize, withTypeorm]) hooks(create, resource);
+}
+
+test("scope: TypeORM's subscribers write before the commit, and use the connection after it", async (t) => {
+  const {source, add} = await open(t, withTypeorm, 'bank_pg');
+  source.subscribers.push({
+    beforeTransactionCommit: ({manager}) => add(2, manager),
+    afterTransactionCommit: ({manager}) => add(3, manager),
+  });
+  await client.scope({bank_pg: source}, ({bank_pg}, tx) => add(1, bank_pg).then(() => tx.promote()));
+  await assertKept('bank_pg', [1, 2, 3]);
+});
+
+test("scope: Knex's manual commit and rollback abort it", async (t) => {
+  const {source, add} = await open(t, withKnex, 'bank_pg');
+  for (const method of ['commit', 'rollback']) {
+    const work = ({bank_pg: trx}) => add(1, trx).then(() => trx[method]());
+    await assert.rejects(client.scope({bank_pg: source}, work), ABORTED);
+  }
+  await assertKept('bank_pg', []);
+});
+
+for (const create of [withDrizzle, withKnex, withKysely, withSequelize, withTypeorm]) {
+  test(`the test mode nests in a transaction of ${create.name}`, async (t) => {
+    t.mock.method(process, 'emitWarning', ignore);
+    const testing = await withoutServers(t, {testMode: true});
+    const {add, get, set, transaction} = await open(t, create, 'bank_pg');
+    await assert.rejects(transaction(async (bank_pg) => {
+      await testing.scope({bank_pg}, (all) => add(1, all.bank_pg));
+      await assert.rejects(testing.scope({bank_pg}, async (all) => fail(await set(5, all.bank_pg))), /mine/);
+      assert.equal(await get(bank_pg), 0);
+      throw new Error('end of the test');
+    }), /end of the test/);
+    await assertKept('bank_pg', []);
+  });
+}
