@@ -10,6 +10,8 @@ export interface Operation {
     readonly streams?: boolean;
     /** It runs under a savepoint of its own, so that a failure undoes only this statement. */
     readonly keepOnError?: boolean;
+    /** It has the form in which Prisma's adapter sends every statement. */
+    readonly fromPrisma?: boolean;
     /** Passes it to the driver, and calls `done` before the application receives the result. */
     start(done: (error?: unknown) => void): void;
     /** Reports success without running it. */

@@ -1,6 +1,7 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
 exports.routeRelease = routeRelease;
+exports.routeReplica = routeReplica;
 exports.sharePgPool = sharePgPool;
 exports.shareMysqlPool = shareMysqlPool;
 // Pools of the drivers, which Kysely and Drizzle use too. Their query methods check out through the patched method.
@@ -9,6 +10,7 @@ const node_util_1 = require("node:util");
 const borrower_js_1 = require("../drivers/borrower.js");
 const drivers_js_1 = require("../drivers/drivers.js");
 const handle_js_1 = require("../drivers/handle.js");
+const errors_js_1 = require("../values/errors.js");
 const library_internals_js_1 = require("../values/library-internals.js");
 const patch_js_1 = require("../values/patch.js");
 const scope_js_1 = require("../values/scope.js");
@@ -46,6 +48,24 @@ function routeRelease(pool, method, action = 'release') {
         else
             borrower.abort(borrower_js_1.CLOSED);
         return Promise.resolve();
+    });
+}
+/** Inside a transaction, a replica's pool lends the primary's connection, so that reads see and lock its data. */
+function routeReplica(replica, primary) {
+    const { pool = replica } = replica; // mysql2/promise wraps the pool of the callback API.
+    const method = 'totalCount' in pool ? 'connect' : 'getConnection';
+    if (!(0, patch_js_1.can)(pool, method))
+        throw (0, errors_js_1.invalid)('each replica of withReplicas must be created on a pool of pg or mysql2');
+    if (method === 'getConnection')
+        routeRelease(pool, 'releaseConnection');
+    (0, patch_js_1.patch)(pool, method, (original, args) => {
+        const borrowed = primary.borrow();
+        if (!borrowed)
+            return original(...args);
+        if (!args[0])
+            return borrowed;
+        (0, patch_js_1.callBack)(borrowed.then((handle) => [handle, handle.release]), args[0], undefined, patch_js_1.ignore);
+        return undefined;
     });
 }
 function sharePgPool(pool) {

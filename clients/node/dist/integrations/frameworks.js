@@ -106,7 +106,7 @@ function frameworkOf(resource, source, testMode) {
     }
     if ((0, patch_js_1.can)(db, 'transaction')) {
         const knex = (0, patch_js_1.can)(db.client, 'queryCompiler');
-        const owner = knex || db.$client ? db : undefined;
+        const owner = knex ? db : db.$client;
         return { owner, run: (work, options) => db.transaction(work, options), hasHooks: () => knex };
     }
     if ('totalCount' in db)

@@ -21,6 +21,18 @@ function namespaceOf(source) {
 }
 const isPoolCluster = (source) => (0, patch_js_1.can)(source, 'getConnection', 'of') && !namespaceOf(source);
 exports.isPoolCluster = isPoolCluster;
+function shareDrizzle(db) {
+    if (db.$primary && !db.$replicas) {
+        throw (0, errors_js_1.invalid)('this version of Drizzle hides the replicas of withReplicas, whose reads would run outside the ' +
+            'transaction: upgrade it, or pass and use db.$primary');
+    }
+    (0, patch_js_1.patch)(db, 'transaction', (original, args) => (0, scope_js_1.inLocalCall)(() => original(...args)));
+    const shared = poolOf(db.$client);
+    for (const { $client = {} } of db.$replicas ?? [])
+        if (shared && $client !== db.$client)
+            (0, driver_pools_js_1.routeReplica)($client, shared);
+    return shared;
+}
 function share(source) {
     const { client, driver, pool, $client, transacting } = source;
     if ((0, patch_js_1.can)(client, 'queryCompiler'))
@@ -36,10 +48,8 @@ function share(source) {
         return (0, typeorm_js_1.shareTypeorm)(source);
     if ((0, patch_js_1.can)(source, 'selectFrom'))
         throw (0, errors_js_1.invalid)('Kysely does not expose its pool: pass the pool that its dialect uses');
-    if ($client) { // Drizzle.
-        (0, patch_js_1.patch)(source, 'transaction', (original, args) => (0, scope_js_1.inLocalCall)(() => original(...args)));
-        return poolOf($client);
-    }
+    if ($client)
+        return shareDrizzle(source);
     if ((0, patch_js_1.can)(pool, 'getConnection', 'promise'))
         return poolOf(pool); // mysql2/promise.
     const namespace = namespaceOf(source);

@@ -5,6 +5,7 @@ exports.checkSupported = checkSupported;
 exports.editTlsOptions = editTlsOptions;
 exports.wrapReplies = wrapReplies;
 exports.wrapCursor = wrapCursor;
+exports.isPrismaQuery = isPrismaQuery;
 exports.commitHooksOf = commitHooksOf;
 const errors_js_1 = require("./errors.js");
 const patch_js_1 = require("./patch.js");
@@ -146,6 +147,14 @@ exports.isPackageMysql = isPackageMysql;
 // Knex.
 /** A pool discards a connection that has this property. Its value is the reason. */
 exports.KNEX_DISPOSED = '__knex__disposed';
+// Prisma.
+/** Whether these arguments of pg's `query` come from @prisma/adapter-pg. Drizzle also asks for arrays and replaces the
+ * type parsers, but passes the values only as the second argument. */
+function isPrismaQuery(config, second) {
+    const { rowMode, types, values } = Object(config);
+    return rowMode === 'array' && Array.isArray(values) && (!Array.isArray(second) || second === values) &&
+        Object.keys(types ?? {}).join() === 'getTypeParser';
+}
 // Sequelize.
 /** The property that marks a connection as checked out by a transaction. */
 exports.SEQUELIZE_CHECKOUT = 'uuid';

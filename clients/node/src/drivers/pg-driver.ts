@@ -1,7 +1,7 @@
 // Intercepts a client of pg: promises, callbacks, named statements, and submittables such as cursors and streams.
 import {AsyncResource} from 'node:async_hooks';
 import {connect} from 'node:net';
-import {cursorTextOf, PgInternals, wrapReplies, type PgQuery} from '../values/library-internals.js';
+import {cursorTextOf, isPrismaQuery, PgInternals, wrapReplies, type PgQuery} from '../values/library-internals.js';
 import {can, deferred, ignore, patch, type Callback, type Method} from '../values/patch.js';
 import {callAs, recipientFor, type Operation, type Recipient} from './borrower.js';
 import {isSessionBusy} from './driver-errors.js';
@@ -83,7 +83,7 @@ function submit(client: PgInternals, recipient: Recipient, send: Method, [config
   };
   const args = [snapshot(config), ...rest.filter((argument) => typeof argument !== 'function').map(copyValues)];
   recipient.submit({
-    sql,
+    sql, fromPrisma: isPrismaQuery(config, rest[0]),
     start: (done) => {
       const finish: Callback = (error, result) => {
         done(error);

@@ -5,8 +5,9 @@ import {promisify} from 'node:util';
 import {CLOSED} from '../drivers/borrower.js';
 import {unwrap} from '../drivers/drivers.js';
 import {borrowerOf} from '../drivers/handle.js';
+import {invalid} from '../values/errors.js';
 import {hasLeftPool} from '../values/library-internals.js';
-import {callBack, ignore, patch, type Callback, type Method} from '../values/patch.js';
+import {callBack, can, ignore, patch, type Callback, type Method} from '../values/patch.js';
 import {unscoped} from '../values/scope.js';
 import {SharedPool} from './shared-pool.js';
 
@@ -41,6 +42,21 @@ export function routeRelease(pool: object, method: string, action: 'release' | '
     if (action === 'release') borrower.release();
     else borrower.abort(CLOSED);
     return Promise.resolve();
+  });
+}
+
+/** Inside a transaction, a replica's pool lends the primary's connection, so that reads see and lock its data. */
+export function routeReplica(replica: object, primary: SharedPool): void {
+  const {pool = replica} = replica as {pool?: object};  // mysql2/promise wraps the pool of the callback API.
+  const method = 'totalCount' in pool ? 'connect' : 'getConnection';
+  if (!can(pool, method)) throw invalid('each replica of withReplicas must be created on a pool of pg or mysql2');
+  if (method === 'getConnection') routeRelease(pool, 'releaseConnection');
+  patch(pool, method, (original, args) => {
+    const borrowed = primary.borrow();
+    if (!borrowed) return original(...args);
+    if (!args[0]) return borrowed;
+    callBack(borrowed.then((handle) => [handle, (handle as Pooled).release]), args[0] as Callback, undefined, ignore);
+    return undefined;
   });
 }
 

@@ -135,7 +135,7 @@ export function frameworkOf(resource: string, source: unknown, testMode: boolean
   }
   if (can(db, 'transaction')) {
     const knex = can(db.client, 'queryCompiler');
-    const owner = knex || db.$client ? db : undefined;
+    const owner = knex ? db : db.$client;
     return {owner, run: (work, options) => db.transaction(work, options), hasHooks: () => knex};
   }
   if ('totalCount' in db) return pool(db, () => db.connect(), true);

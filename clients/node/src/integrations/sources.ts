@@ -3,7 +3,7 @@ import {invalid} from '../values/errors.js';
 import {takesCallbacks} from '../values/library-internals.js';
 import {can, patch} from '../values/patch.js';
 import {inLocalCall} from '../values/scope.js';
-import {shareMysqlPool, sharePgPool} from './driver-pools.js';
+import {routeReplica, shareMysqlPool, sharePgPool} from './driver-pools.js';
 import {shareKnex} from './knex.js';
 import {shareSequelize} from './sequelize.js';
 import {SharedPool} from './shared-pool.js';
@@ -19,6 +19,18 @@ function namespaceOf(source: unknown): object | undefined {
 
 export const isPoolCluster = (source: unknown): boolean => can(source, 'getConnection', 'of') && !namespaceOf(source);
 
+function shareDrizzle(db: {$client: object; $primary?: object; $replicas?: {$client?: object}[]}):
+  SharedPool | undefined {
+  if (db.$primary && !db.$replicas) {
+    throw invalid('this version of Drizzle hides the replicas of withReplicas, whose reads would run outside the ' +
+      'transaction: upgrade it, or pass and use db.$primary');
+  }
+  patch(db, 'transaction', (original, args) => inLocalCall(() => original(...args)));
+  const shared = poolOf(db.$client);
+  for (const {$client = {}} of db.$replicas ?? []) if (shared && $client !== db.$client) routeReplica($client, shared);
+  return shared;
+}
+
 function share(source: object): SharedPool | undefined {
   const {client, driver, pool, $client, transacting} = source as Record<string, object | undefined>;
   if (can(client, 'queryCompiler')) return poolOf(client);
@@ -29,10 +41,7 @@ function share(source: object): SharedPool | undefined {
   if (can(source, 'getQueryInterface')) return shareSequelize(source as never);
   if (driver && can(source, 'createQueryRunner')) return shareTypeorm(source as never);
   if (can(source, 'selectFrom')) throw invalid('Kysely does not expose its pool: pass the pool that its dialect uses');
-  if ($client) {  // Drizzle.
-    patch(source, 'transaction', (original, args) => inLocalCall(() => original(...args)));
-    return poolOf($client);
-  }
+  if ($client) return shareDrizzle(source as never);
   if (can(pool, 'getConnection', 'promise')) return poolOf(pool);  // mysql2/promise.
   const namespace = namespaceOf(source);
   if (namespace) return poolOf(namespace);

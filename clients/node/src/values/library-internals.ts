@@ -201,6 +201,16 @@ export const isPackageMysql = (connection: object): boolean => '_protocol' in co
 /** A pool discards a connection that has this property. Its value is the reason. */
 export const KNEX_DISPOSED = '__knex__disposed';
 
+// Prisma.
+
+/** Whether these arguments of pg's `query` come from @prisma/adapter-pg. Drizzle also asks for arrays and replaces the
+ * type parsers, but passes the values only as the second argument. */
+export function isPrismaQuery(config: unknown, second: unknown): boolean {
+  const {rowMode, types, values} = Object(config) as {rowMode?: unknown; types?: object; values?: unknown};
+  return rowMode === 'array' && Array.isArray(values) && (!Array.isArray(second) || second === values) &&
+    Object.keys(types ?? {}).join() === 'getTypeParser';
+}
+
 // Sequelize.
 
 /** The property that marks a connection as checked out by a transaction. */

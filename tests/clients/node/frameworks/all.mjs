@@ -3,6 +3,7 @@ import '../system/all.mjs';
 import '../system/applications.mjs';
 import './orms.mjs';
 import './applications.mjs';
+import './replicas.mjs';
 import './first-use.mjs';
 import './one-phase.mjs';
 import './isolation.mjs';

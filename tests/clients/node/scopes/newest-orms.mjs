@@ -39,3 +39,12 @@ test('scope: Prisma on a pool that the client does not know is refused', async (
   t.after(close);
   await assert.rejects(client.scope({bank_pg: db}, fail), /client\.manage\(pool\)/);
 });
+
+test('Prisma on an attached pool is refused', async (t) => {
+  const {source, add, close} = withPrisma(true);
+  t.after(close);
+  client.attach('bank_pg', source);
+  await assert.rejects(client.transaction(() => add(1).catch(ignore)), /use client\.scope/);
+  await add(2);
+  await assertKept('bank_pg', [2]);
+});

@@ -7,5 +7,6 @@ import './costs.mjs';
 import './one-phase.mjs';
 import './batch.mjs';
 import './hygiene.mjs';
+import './checkouts.mjs';
 import './isolation.mjs';
 import './tls.mjs';

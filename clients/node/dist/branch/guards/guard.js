@@ -6,6 +6,7 @@ const errors_js_1 = require("../../values/errors.js");
 const patch_js_1 = require("../../values/patch.js");
 const time_js_1 = require("../../values/time.js");
 const timers_js_1 = require("../../values/timers.js");
+const checkouts_js_1 = require("./checkouts.js");
 const local_transactions_js_1 = require("./local-transactions.js");
 const screen_js_1 = require("./screen.js");
 const sql_js_1 = require("./sql.js");
@@ -15,6 +16,8 @@ const READ_WAIT_MS = 100;
 const WRITE_WAIT_MS = 10_000;
 const STREAM_DRAIN_MS = 5000;
 const STOP_WAIT_MS = 1000;
+const PRISMA_REFUSED = "Prisma runs the calls of concurrent requests in one request's context, so it cannot use an " +
+    'attached or enlisted pool: use client.scope({resource: prisma}, work) and client.manage(pool)';
 const CONTROL = new Set(['begin', 'commit', 'rollback', 'set-transaction', 'set-default']);
 class Guard {
     resource;
@@ -31,6 +34,7 @@ class Guard {
     /** The application has submitted a statement. */
     used = false;
     #locals;
+    #sharing = new checkouts_js_1.Checkouts(this.main);
     #queue = [];
     #running;
     /** Fails the statement that the driver is running. */
@@ -64,6 +68,7 @@ class Guard {
                 this.#checkouts.delete(borrower);
                 if (discard)
                     this.#dirty = true;
+                this.#sharing.finish(borrower);
                 if (!this.#locals.has(borrower))
                     return;
                 const ending = [this.#running?.call, ...this.#queue].some((call) => call?.borrower === borrower);
@@ -203,12 +208,15 @@ class Guard {
         // Only then is it known whether the transaction is serializable.
         if (this.session.native && !this.session.begun)
             await this.begin();
+        if (operation.fromPrisma && !this.session.native)
+            throw this.#misuse(PRISMA_REFUSED);
         const screened = (0, screen_js_1.screen)(operation.sql, kind, this.session);
         if (typeof screened === 'string')
             throw this.#misuse(screened);
         if (!this.session.begun || this.#beginning)
             await this.begin();
-        const refused = screened && await screened();
+        const refused = (screened && await screened()) ??
+            (this.session.native ? undefined : this.#sharing.admit(borrower, operation.sql, kind));
         if (refused)
             throw this.#misuse(refused);
         if (screened && kind === 'forbidden')

@@ -7,6 +7,7 @@ import type {LocalCall} from '../../values/scope.js';
 import {finishesWithin} from '../../values/time.js';
 import {clearTimeout, nextTick, setTimeout} from '../../values/timers.js';
 import type {Fate} from '../fate.js';
+import {Checkouts} from './checkouts.js';
 import {LocalTransactions, type BranchSession} from './local-transactions.js';
 import {excerpt, screen} from './screen.js';
 import {classify, defaultSyntax, modesIn} from './sql.js';
@@ -17,6 +18,9 @@ const READ_WAIT_MS = 100;
 const WRITE_WAIT_MS = 10_000;
 const STREAM_DRAIN_MS = 5000;
 const STOP_WAIT_MS = 1000;
+
+const PRISMA_REFUSED = "Prisma runs the calls of concurrent requests in one request's context, so it cannot use an " +
+  'attached or enlisted pool: use client.scope({resource: prisma}, work) and client.manage(pool)';
 
 const CONTROL = new Set<StatementKind>(['begin', 'commit', 'rollback', 'set-transaction', 'set-default']);
 
@@ -39,6 +43,7 @@ export class Guard {
   /** The application has submitted a statement. */
   used = false;
   readonly #locals: LocalTransactions;
+  readonly #sharing = new Checkouts(this.main);
   #queue: Call[] = [];
   #running: {readonly call: Call; readonly finished: Promise<void>} | undefined;
   /** Fails the statement that the driver is running. */
@@ -69,6 +74,7 @@ export class Guard {
         released = true;
         this.#checkouts.delete(borrower);
         if (discard) this.#dirty = true;
+        this.#sharing.finish(borrower);
         if (!this.#locals.has(borrower)) return;
         const ending = [this.#running?.call, ...this.#queue].some((call) => call?.borrower === borrower);
         if (!ending) {
@@ -206,10 +212,12 @@ export class Guard {
     await Promise.resolve();  // #advance records the call as running first.
     // Only then is it known whether the transaction is serializable.
     if (this.session.native && !this.session.begun) await this.begin();
+    if (operation.fromPrisma && !this.session.native) throw this.#misuse(PRISMA_REFUSED);
     const screened = screen(operation.sql, kind, this.session);
     if (typeof screened === 'string') throw this.#misuse(screened);
     if (!this.session.begun || this.#beginning) await this.begin();
-    const refused = screened && await screened();
+    const refused = (screened && await screened()) ??
+      (this.session.native ? undefined : this.#sharing.admit(borrower, operation.sql, kind));
     if (refused) throw this.#misuse(refused);
     if (screened && kind === 'forbidden') kind = 'write';
     if (kind === 'write' || kind === 'select' || kind === 'savepoint') this.#locals.noteWork(borrower);

@@ -1,0 +1,11 @@
+import type { Borrower, StatementKind } from '../../drivers/borrower.js';
+export declare class Checkouts {
+    #private;
+    readonly main: Borrower;
+    /** The settings of `main` are those of the whole transaction. */
+    constructor(main: Borrower);
+    /** It was released, or its local transaction has ended. */
+    finish(borrower: Borrower): void;
+    /** Called before each statement. Returns the reason for refusing it, if any. */
+    admit(borrower: Borrower, sql: string, kind: StatementKind): string | undefined;
+}
