@@ -31,6 +31,7 @@ export declare class OwnBranch {
     get postgres(): boolean;
     /** No coordinator knows it. */
     get local(): boolean;
+    get staysReadOnly(): boolean;
     get serializable(): boolean;
     get begun(): boolean;
     /** The database may hold work of it. */

@@ -59,6 +59,7 @@ class OwnBranch {
     get postgres() { return this.#sql.postgres; }
     /** No coordinator knows it. */
     get local() { return this.#register !== undefined && this.branch.gid === ''; }
+    get staysReadOnly() { return this.local && this.modes.readOnly === true; }
     get serializable() { return this.#sql.steps.serializable; }
     get begun() { return this.state !== 'registered'; }
     /** The database may hold work of it. */

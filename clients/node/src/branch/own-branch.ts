@@ -68,6 +68,8 @@ export class OwnBranch {
   /** No coordinator knows it. */
   get local(): boolean { return this.#register !== undefined && this.branch.gid === ''; }
 
+  get staysReadOnly(): boolean { return this.local && this.modes.readOnly === true; }
+
   get serializable(): boolean { return this.#sql.steps.serializable; }
 
   get begun(): boolean { return this.state !== 'registered'; }

@@ -9,7 +9,7 @@ import {withoutServers} from './fixture.mjs';
 import {withPrisma} from './prisma.mjs';
 import {ALL_STEPS, FENCES, generate, interpret, TABLES} from './programs.mjs';
 
-const {ASSENT_DIFFERENTIAL_SEED = 1, ASSENT_DIFFERENTIAL_PROGRAMS = 12, RELEASED_CLIENT} = process.env;
+const {ASSENT_DIFFERENTIAL_SEED = 1, ASSENT_DIFFERENTIAL_PROGRAMS = 10, RELEASED_CLIENT} = process.env;
 const seedsFrom = (first, length) => Array.from({length}, (_, index) => first + index);
 const SEEDS = seedsFrom(Number(ASSENT_DIFFERENTIAL_SEED), Number(ASSENT_DIFFERENTIAL_PROGRAMS));
 

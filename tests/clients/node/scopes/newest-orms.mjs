@@ -1,8 +1,9 @@
 // client.scope with Prisma and MikroORM, whose releases need a current Node.js.
 import assert from 'node:assert/strict';
+import {withTypeorm} from '../frameworks/models.mjs';
 import {assertKept, client, fail, ignore, RESOURCES, test, waitUntil} from '../system/fixture.mjs';
 import {contract, hooks} from './contract.mjs';
-import {assertBoth} from './fixture.mjs';
+import {assertBoth, withoutServers} from './fixture.mjs';
 import {withMikroOrm} from './mikro-orm.mjs';
 import {open} from './models.mjs';
 import {withPrisma} from './prisma.mjs';
@@ -38,6 +39,23 @@ test('scope: Prisma on a pool that the client does not know is refused', async (
   const {db, close} = withPrisma(true);
   t.after(close);
   await assert.rejects(client.scope({bank_pg: db}, fail), /client\.manage\(pool\)/);
+});
+
+test('the test mode works on SQLite, and nests in a transaction of Prisma', async (t) => {
+  t.mock.method(process, 'emitWarning', ignore);
+  const testing = await withoutServers(t, {testMode: true});
+  const sqlite = await withTypeorm(false, '', {type: 'sqljs', synchronize: true});
+  const prisma = withPrisma(true);
+  t.after(() => Promise.all([sqlite.close(), prisma.close()]));
+  await assert.rejects(prisma.transaction(async (orders) => {
+    const add = (id, end) => testing.scope({orders, stock: sqlite.source},
+      (all) => prisma.add(id, all.orders).then(() => sqlite.add(id, all.stock)).then(end));
+    await add(1, ignore);
+    await assert.rejects(add(2, fail), /mine/);
+    assert.deepEqual([await orders.items.count(), await sqlite.source.manager.count('items')], [1, 1]);
+    throw new Error('end of the test');
+  }), /end of the test/);
+  await assertKept('bank_pg', []);
 });
 
 test('Prisma on an attached pool is refused', async (t) => {

@@ -1,10 +1,12 @@
 // client.scope with Knex, Kysely, Drizzle, TypeORM and Sequelize.
 import assert from 'node:assert/strict';
+import {promisify} from 'node:util';
+import Cursor from 'pg-cursor';
 import * as models from '../frameworks/models.mjs';
 import {ABORTED, assertKept, client, fail, ignore, RESOURCES, test} from '../system/fixture.mjs';
 import {contract, hooks} from './contract.mjs';
 import {withoutServers} from './fixture.mjs';
-import {open} from './models.mjs';
+import {open, withPool} from './models.mjs';
 
 const {withDrizzle, withKnex, withKysely, withSequelize, withTypeorm} = models;
 
@@ -33,6 +35,19 @@ test("scope: Knex's manual commit and rollback abort it", async (t) => {
     await assert.rejects(client.scope({bank_pg: source}, work), ABORTED);
   }
   await assertKept('bank_pg', []);
+});
+
+test('scope: an open cursor prevents the promotion, unless that came first', async (t) => {
+  const [orders, stock] = await Promise.all(RESOURCES.map((resource) => open(t, withPool, resource)));
+  const copy = (before) => client.scope({bank_pg: orders.source, bank_my: stock.source}, async (all, tx) => {
+    await before(tx);
+    const cursor = all.bank_pg.query(new Cursor('SELECT generate_series(1, 9) AS id'));
+    const [{id}] = await promisify(cursor.read).call(cursor, 1);
+    await stock.add(id, all.bank_my).finally(() => promisify(cursor.close).call(cursor));
+  });
+  await assert.rejects(copy(ignore), /await tx.promote\(\) first/);
+  await copy((tx) => tx.promote());
+  await assertKept('bank_my', [1]);
 });
 
 for (const create of [withDrizzle, withKnex, withKysely, withSequelize, withTypeorm]) {

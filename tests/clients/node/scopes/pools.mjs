@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import {once} from 'node:events';
 import mysql from 'mysql2/promise';
 import pg from 'pg';
+import {coordinator} from '../servers.mjs';
 import {ABORTED, assertKept, client, Client, fail, gate, ignore, insert, MARIADB_URL, observe, OPTIONS, POSTGRESQL_URL,
   RESOURCES, rowsOf, test, waitUntil} from '../system/fixture.mjs';
 import {relayTo} from '../system/relay.mjs';
@@ -144,6 +145,23 @@ test('scope: during an outage, only one promotion waits', async (t) => {
   assert.deepEqual(await Promise.all([promote(), promote(), promote()]), [false, true, true]);
 });
 
+test('scope: a promotion that the servers or the grants do not allow keeps nothing', async (t) => {
+  const older = await coordinator();
+  const outdated = new Client({...OPTIONS, coordinators: older.endpoint});
+  t.after(() => outdated.close().then(older.close));
+  const pools = await openPools(t);
+  await assert.rejects(outdated.scope(pools, inBoth(1)), {...ABORTED, message: /too old to promote/});
+  assert(older.names().includes('Rollback'));
+
+  await observe('bank_my', "CREATE USER narrow@'127.0.0.1'");
+  t.after(() => observe('bank_my', "DROP USER narrow@'127.0.0.1'"));
+  await observe('bank_my', "GRANT ALL ON bank.items TO narrow@'127.0.0.1'");
+  const {source: bank_my} = await open(t, withPool, 'bank_my', MARIADB_URL.replace('root@', 'narrow@'));
+  await assert.rejects(client.scope({bank_my}, (all, tx) => all.bank_my.query(insert(2)).then(() => tx.promote())),
+    {...ABORTED, message: /INSERT and UPDATE/});
+  await assertBoth([]);
+});
+
 test('scope: mistakes are refused with their remedy', async (t) => {
   const pools = await openPools(t);
   const single = await mysql.createConnection(MARIADB_URL);
@@ -153,6 +171,8 @@ test('scope: mistakes are refused with their remedy', async (t) => {
   await assert.rejects(client.scope({bank_my: single}, fail), /only in the test mode/);
   await assert.rejects(client.scope(pools, fail, {transactionOptions: {typo: {}}}), /not a source/);
   await assert.rejects(client.scope(pools, fail, {context: 'g;remaining-ms=1', clientKey: 'k'}), /do not apply/);
+  await assert.rejects(client.scope(pools, (all) => all.bank_pg.query('SET transaction_read_only = off'),
+    {transactionOptions: {bank_pg: {readOnly: true}}}), /begun as read-only/);
   await assert.rejects(client.scope(pools, () => client.scope(pools, fail)), /would commit independently/);
 });
 

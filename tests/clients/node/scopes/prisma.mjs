@@ -1,10 +1,9 @@
 // Prisma clients for the table `items`. They are generated once, which needs no engine binary and no network.
-import {execFile} from 'node:child_process';
+import {execFileSync} from 'node:child_process';
 import {mkdtempSync, rmSync, symlinkSync, writeFileSync} from 'node:fs';
 import {createRequire} from 'node:module';
 import {tmpdir} from 'node:os';
 import {resolve} from 'node:path';
-import {promisify} from 'node:util';
 import {PrismaMariaDb} from '@prisma/adapter-mariadb';
 import {PrismaPg} from '@prisma/adapter-pg';
 import mariadb from 'mariadb';
@@ -16,19 +15,19 @@ const cwd = mkdtempSync(`${tmpdir()}/assent-prisma-`);
 process.on('exit', () => rmSync(cwd, {recursive: true}));
 symlinkSync(MODULES, `${cwd}/node_modules`);
 
-async function generate(provider) {
+function generate(provider) {
   const model = (name) => `model ${name} {\nid Int @id\nn Int\n}\n`;
   writeFileSync(`${cwd}/${provider}.prisma`,
     `generator client {\nprovider = "prisma-client-js"\noutput = "./${provider}"\n}\n` +
     `datasource db {\nprovider = "${provider}"\n}\n${model('items')}${model('others')}`);
-  await promisify(execFile)(process.execPath,
+  execFileSync(process.execPath,
     [`${MODULES}/prisma/build/index.js`, 'generate', '--no-hints', '--schema', `${provider}.prisma`],
     {cwd, env: {...process.env, CHECKPOINT_DISABLE: '1', PRISMA_SCHEMA_ENGINE_BINARY: '/bin/true'}});
   return `${cwd}/${provider}`;
 }
 
 /** The directories of the generated clients. */
-export const [POSTGRESQL_CLIENT, MYSQL_CLIENT] = await Promise.all(['postgresql', 'mysql'].map(generate));
+export const [POSTGRESQL_CLIENT, MYSQL_CLIENT] = ['postgresql', 'mysql'].map(generate);
 
 /** @type {(postgres: boolean, url?: string, size?: number) => any} */
 export function withPrisma(postgres, url = process.env[postgres ? 'POSTGRESQL_URL' : 'MARIADB_URL'], size = 2) {

@@ -9,6 +9,8 @@ export interface BranchSession {
     readonly begun: boolean;
     /** It is a member of a scope: a caught error has the effect that it has in the database. */
     readonly native: boolean;
+    /** It is left out of the global transaction, so it must not become writable. */
+    readonly staysReadOnly: boolean;
     begin(): Promise<void>;
     run(sql: string): Promise<unknown>;
     /** Only before the first statement. */

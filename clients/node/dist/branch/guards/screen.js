@@ -29,6 +29,9 @@ function whyRefusedIn(syntax, sql, kind, serializable) {
  */
 function screen(sql, kind, session) {
     const { postgres, serializable } = session;
+    if (session.staysReadOnly && kind.startsWith('set') && /READ\s+WRITE|_read_only/i.test(sql)) {
+        return `${(0, exports.excerpt)(sql)} is refused because the transaction was begun as read-only: omit that option`;
+    }
     const usual = (0, sql_js_1.defaultSyntax)(postgres);
     const byDefault = whyRefusedIn(usual, sql, kind, serializable);
     if (!/\\['"]/.test(sql))

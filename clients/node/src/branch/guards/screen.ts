@@ -31,6 +31,9 @@ function whyRefusedIn(syntax: Syntax, sql: string, kind: StatementKind, serializ
 export function screen(sql: string, kind: StatementKind, session: BranchSession):
   string | undefined | (() => Promise<string | undefined>) {
   const {postgres, serializable} = session;
+  if (session.staysReadOnly && kind.startsWith('set') && /READ\s+WRITE|_read_only/i.test(sql)) {
+    return `${excerpt(sql)} is refused because the transaction was begun as read-only: omit that option`;
+  }
   const usual = defaultSyntax(postgres);
   const byDefault = whyRefusedIn(usual, sql, kind, serializable);
   if (!/\\['"]/.test(sql)) return byDefault;

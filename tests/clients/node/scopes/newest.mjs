@@ -1,0 +1,4 @@
+// All tests of client.scope. They share one table, so they run in one process, one after another.
+import './oldest.mjs';
+import './newest-orms.mjs';
+import './differential.mjs';

@@ -1,0 +1,3 @@
+// The tests of client.scope for the oldest modules, which include neither Prisma nor MikroORM.
+import './pools.mjs';
+import './orms.mjs';
