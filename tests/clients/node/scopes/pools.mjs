@@ -135,7 +135,9 @@ test('scope: a read takes no transaction id, and NOTIFY and temporary tables wor
     await bank_pg.query("CREATE TEMPORARY TABLE scratch (n INT) ON COMMIT DROP; NOTIFY jobs, 'one'");
   });
   assert.equal((await notified)[0].payload, 'one');
-  await client.scope(pools, ({bank_my}) => bank_my.query('CREATE TEMPORARY TABLE scratch (n INT)'));
+  const scratch = client.scope(pools, ({bank_my}) => bank_my.query('CREATE TEMPORARY TABLE scratch (n INT)'));
+  // With xa_detach_on_prepare, MySQL refuses them in every XA transaction.
+  await (process.env.ASSENT_TEST_MYSQL ? assert.rejects(scratch, /temporary tables/i) : scratch);
 });
 
 test('scope: during an outage, only one promotion waits', async (t) => {
@@ -155,9 +157,9 @@ test('scope: a promotion that the servers or the grants do not allow keeps nothi
 
   await observe('bank_my', "CREATE USER narrow@'127.0.0.1'");
   t.after(() => observe('bank_my', "DROP USER narrow@'127.0.0.1'"));
-  await observe('bank_my', "GRANT ALL ON bank.items TO narrow@'127.0.0.1'");
-  const {source: bank_my} = await open(t, withPool, 'bank_my', MARIADB_URL.replace('root@', 'narrow@'));
-  await assert.rejects(client.scope({bank_my}, (all, tx) => all.bank_my.query(insert(2)).then(() => tx.promote())),
+  const url = MARIADB_URL.replace('root@', 'narrow@').replace(/bank$/, '');
+  const {source: bank_my} = await open(t, withPool, 'bank_my', url);
+  await assert.rejects(client.scope({bank_my}, (all, tx) => all.bank_my.query('SELECT 1').then(() => tx.promote())),
     {...ABORTED, message: /INSERT and UPDATE/});
   await assertBoth([]);
 });
