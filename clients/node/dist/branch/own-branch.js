@@ -95,7 +95,7 @@ class OwnBranch {
     promote(register) {
         const failed = (error) => {
             const remedy = NAMES_UNUSABLE.test((0, driver_errors_js_1.codeOf)(error)) ? ", which needs the table assent_names (run `assentctl " +
-                "doctor`, and grant the application's user INSERT and UPDATE on it)," : '';
+                "doctor`, and grant the application's user INSERT on it)," : '';
             throw (0, driver_errors_js_1.driverFailure)(`the promotion${remedy}`, error, { gtrid: this.fate.gtrid, resource: this.resource });
         };
         return this.guard.interpose(async () => {

@@ -109,7 +109,7 @@ export class OwnBranch {
   promote(register: () => Promise<Registered | undefined>): Promise<void> {
     const failed = (error: unknown): never => {
       const remedy = NAMES_UNUSABLE.test(codeOf(error)) ? ", which needs the table assent_names (run `assentctl " +
-        "doctor`, and grant the application's user INSERT and UPDATE on it)," : '';
+        "doctor`, and grant the application's user INSERT on it)," : '';
       throw driverFailure(`the promotion${remedy}`, error, {gtrid: this.fate.gtrid, resource: this.resource});
     };
     return this.guard.interpose(async () => {

@@ -160,7 +160,7 @@ test('scope: a promotion that the servers or the grants do not allow keeps nothi
   const url = MARIADB_URL.replace('root@', 'narrow@').replace(/bank$/, '');
   const {source: bank_my} = await open(t, withPool, 'bank_my', url);
   await assert.rejects(client.scope({bank_my}, (all, tx) => all.bank_my.query('SELECT 1').then(() => tx.promote())),
-    {...ABORTED, message: /INSERT and UPDATE/});
+    {...ABORTED, message: /user INSERT on it/});
   await assertBoth([]);
 });
 
