@@ -4,6 +4,8 @@ export type StatementKind = 'begin' | 'commit' | 'rollback' | 'savepoint' | 'rol
  * `fail` may follow a `start` that never finishes. */
 export interface Operation {
     readonly sql: string;
+    /** The parameters of pg. */
+    readonly values?: unknown;
     /** Unset: derived from `sql`. */
     readonly kind?: StatementKind | undefined;
     /** The application may have seen the end of its rows before the driver has finished it. */

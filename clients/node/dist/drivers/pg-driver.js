@@ -72,7 +72,7 @@ function submit(client, recipient, send, [config, ...rest]) {
     };
     const args = [snapshot(config), ...rest.filter((argument) => typeof argument !== 'function').map(copyValues)];
     recipient.submit({
-        sql, fromPrisma: (0, library_internals_js_1.isPrismaQuery)(config, rest[0]),
+        sql, values: args[1] ?? args[0]?.values, fromPrisma: (0, library_internals_js_1.isPrismaQuery)(config, rest[0]),
         start: (done) => {
             const finish = (error, result) => {
                 done(error);

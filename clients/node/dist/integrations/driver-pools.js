@@ -10,7 +10,6 @@ const node_util_1 = require("node:util");
 const borrower_js_1 = require("../drivers/borrower.js");
 const drivers_js_1 = require("../drivers/drivers.js");
 const handle_js_1 = require("../drivers/handle.js");
-const errors_js_1 = require("../values/errors.js");
 const library_internals_js_1 = require("../values/library-internals.js");
 const patch_js_1 = require("../values/patch.js");
 const scope_js_1 = require("../values/scope.js");
@@ -50,12 +49,13 @@ function routeRelease(pool, method, action = 'release') {
         return Promise.resolve();
     });
 }
-/** Inside a transaction, a replica's pool lends the primary's connection, so that reads see and lock its data. */
+/** Inside a transaction, a replica's pool lends the primary's connection, so that reads see and lock its data.
+ * False: `replica` is not a pool. */
 function routeReplica(replica, primary) {
     const { pool = replica } = replica; // mysql2/promise wraps the pool of the callback API.
     const method = 'totalCount' in pool ? 'connect' : 'getConnection';
     if (!(0, patch_js_1.can)(pool, method))
-        throw (0, errors_js_1.invalid)('each replica of withReplicas must be created on a pool of pg or mysql2');
+        return false;
     if (method === 'getConnection')
         routeRelease(pool, 'releaseConnection');
     (0, patch_js_1.patch)(pool, method, (original, args) => {
@@ -67,6 +67,7 @@ function routeReplica(replica, primary) {
         (0, patch_js_1.callBack)(borrowed.then((handle) => [handle, handle.release]), args[0], undefined, patch_js_1.ignore);
         return undefined;
     });
+    return true;
 }
 function sharePgPool(pool) {
     return route(pool, 'connect', new shared_pool_js_1.SharedPool(async () => {

@@ -8,6 +8,7 @@ const errors_js_1 = require("../values/errors.js");
 const library_internals_js_1 = require("../values/library-internals.js");
 const patch_js_1 = require("../values/patch.js");
 const scope_js_1 = require("../values/scope.js");
+const warnings_js_1 = require("../values/warnings.js");
 const driver_pools_js_1 = require("./driver-pools.js");
 const knex_js_1 = require("./knex.js");
 const sequelize_js_1 = require("./sequelize.js");
@@ -22,15 +23,15 @@ function namespaceOf(source) {
 const isPoolCluster = (source) => (0, patch_js_1.can)(source, 'getConnection', 'of') && !namespaceOf(source);
 exports.isPoolCluster = isPoolCluster;
 function shareDrizzle(db) {
-    if (db.$primary && !db.$replicas) {
-        throw (0, errors_js_1.invalid)('this version of Drizzle hides the replicas of withReplicas, whose reads would run outside the ' +
-            'transaction: upgrade it, or pass and use db.$primary');
-    }
     (0, patch_js_1.patch)(db, 'transaction', (original, args) => (0, scope_js_1.inLocalCall)(() => original(...args)));
     const shared = poolOf(db.$client);
-    for (const { $client = {} } of db.$replicas ?? [])
-        if (shared && $client !== db.$client)
-            (0, driver_pools_js_1.routeReplica)($client, shared);
+    if (!shared || !db.$primary)
+        return shared;
+    const routed = db.$replicas?.map(({ $client = {} }) => $client === db.$client || (0, driver_pools_js_1.routeReplica)($client, shared));
+    if (!routed?.every(Boolean)) {
+        (0, warnings_js_1.warn)('reads on the replicas of withReplicas run outside the transaction: read through db.$primary, or use a ' +
+            'version of Drizzle that has db.$replicas, with a pool for each replica');
+    }
     return shared;
 }
 function share(source) {

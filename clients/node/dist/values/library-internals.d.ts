@@ -85,8 +85,8 @@ export declare const takesCallbacks: (pool: object) => boolean;
 export declare const isPackageMysql: (connection: object) => boolean;
 /** A pool discards a connection that has this property. Its value is the reason. */
 export declare const KNEX_DISPOSED = "__knex__disposed";
-/** Whether these arguments of pg's `query` come from @prisma/adapter-pg. Drizzle also asks for arrays and replaces the
- * type parsers, but passes the values only as the second argument. */
+/** Whether these arguments of pg's `query` come from @prisma/adapter-pg. Applications and Drizzle use the same options,
+ * so the whole form must match: the adapter always sets `name`, or in older releases passes the values twice. */
 export declare function isPrismaQuery(config: unknown, second: unknown): boolean;
 /** The property that marks a connection as checked out by a transaction. */
 export declare const SEQUELIZE_CHECKOUT = "uuid";

@@ -148,12 +148,14 @@ exports.isPackageMysql = isPackageMysql;
 /** A pool discards a connection that has this property. Its value is the reason. */
 exports.KNEX_DISPOSED = '__knex__disposed';
 // Prisma.
-/** Whether these arguments of pg's `query` come from @prisma/adapter-pg. Drizzle also asks for arrays and replaces the
- * type parsers, but passes the values only as the second argument. */
+/** Whether these arguments of pg's `query` come from @prisma/adapter-pg. Applications and Drizzle use the same options,
+ * so the whole form must match: the adapter always sets `name`, or in older releases passes the values twice. */
 function isPrismaQuery(config, second) {
     const { rowMode, types, values } = Object(config);
-    return rowMode === 'array' && Array.isArray(values) && (!Array.isArray(second) || second === values) &&
-        Object.keys(types ?? {}).join() === 'getTypeParser';
+    if (rowMode !== 'array' || Object.keys(types ?? {}).join() !== 'getTypeParser')
+        return false;
+    return Array.isArray(second) ? second === values :
+        Object.keys(config).join() === 'name,text,values,rowMode,types';
 }
 // Sequelize.
 /** The property that marks a connection as checked out by a transaction. */

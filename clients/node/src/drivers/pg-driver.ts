@@ -83,7 +83,7 @@ function submit(client: PgInternals, recipient: Recipient, send: Method, [config
   };
   const args = [snapshot(config), ...rest.filter((argument) => typeof argument !== 'function').map(copyValues)];
   recipient.submit({
-    sql, fromPrisma: isPrismaQuery(config, rest[0]),
+    sql, values: args[1] ?? (args[0] as Query | undefined)?.values, fromPrisma: isPrismaQuery(config, rest[0]),
     start: (done) => {
       const finish: Callback = (error, result) => {
         done(error);

@@ -5,7 +5,6 @@ import {promisify} from 'node:util';
 import {CLOSED} from '../drivers/borrower.js';
 import {unwrap} from '../drivers/drivers.js';
 import {borrowerOf} from '../drivers/handle.js';
-import {invalid} from '../values/errors.js';
 import {hasLeftPool} from '../values/library-internals.js';
 import {callBack, can, ignore, patch, type Callback, type Method} from '../values/patch.js';
 import {unscoped} from '../values/scope.js';
@@ -45,11 +44,12 @@ export function routeRelease(pool: object, method: string, action: 'release' | '
   });
 }
 
-/** Inside a transaction, a replica's pool lends the primary's connection, so that reads see and lock its data. */
-export function routeReplica(replica: object, primary: SharedPool): void {
+/** Inside a transaction, a replica's pool lends the primary's connection, so that reads see and lock its data.
+ * False: `replica` is not a pool. */
+export function routeReplica(replica: object, primary: SharedPool): boolean {
   const {pool = replica} = replica as {pool?: object};  // mysql2/promise wraps the pool of the callback API.
   const method = 'totalCount' in pool ? 'connect' : 'getConnection';
-  if (!can(pool, method)) throw invalid('each replica of withReplicas must be created on a pool of pg or mysql2');
+  if (!can(pool, method)) return false;
   if (method === 'getConnection') routeRelease(pool, 'releaseConnection');
   patch(pool, method, (original, args) => {
     const borrowed = primary.borrow();
@@ -58,6 +58,7 @@ export function routeReplica(replica: object, primary: SharedPool): void {
     callBack(borrowed.then((handle) => [handle, (handle as Pooled).release]), args[0] as Callback, undefined, ignore);
     return undefined;
   });
+  return true;
 }
 
 export function sharePgPool(pool: {connect(): Promise<Pooled>}): SharedPool {

@@ -3,6 +3,7 @@ import {invalid} from '../values/errors.js';
 import {takesCallbacks} from '../values/library-internals.js';
 import {can, patch} from '../values/patch.js';
 import {inLocalCall} from '../values/scope.js';
+import {warn} from '../values/warnings.js';
 import {routeReplica, shareMysqlPool, sharePgPool} from './driver-pools.js';
 import {shareKnex} from './knex.js';
 import {shareSequelize} from './sequelize.js';
@@ -21,13 +22,14 @@ export const isPoolCluster = (source: unknown): boolean => can(source, 'getConne
 
 function shareDrizzle(db: {$client: object; $primary?: object; $replicas?: {$client?: object}[]}):
   SharedPool | undefined {
-  if (db.$primary && !db.$replicas) {
-    throw invalid('this version of Drizzle hides the replicas of withReplicas, whose reads would run outside the ' +
-      'transaction: upgrade it, or pass and use db.$primary');
-  }
   patch(db, 'transaction', (original, args) => inLocalCall(() => original(...args)));
   const shared = poolOf(db.$client);
-  for (const {$client = {}} of db.$replicas ?? []) if (shared && $client !== db.$client) routeReplica($client, shared);
+  if (!shared || !db.$primary) return shared;
+  const routed = db.$replicas?.map(({$client = {}}) => $client === db.$client || routeReplica($client, shared));
+  if (!routed?.every(Boolean)) {
+    warn('reads on the replicas of withReplicas run outside the transaction: read through db.$primary, or use a ' +
+      'version of Drizzle that has db.$replicas, with a pool for each replica');
+  }
   return shared;
 }
 

@@ -2,11 +2,11 @@
 import assert from 'node:assert/strict';
 import {withReplicas as mysqlReplicas} from 'drizzle-orm/mysql-core';
 import {withReplicas as postgresReplicas} from 'drizzle-orm/pg-core';
-import {client, outside, RESOURCES, test} from '../system/fixture.mjs';
+import {client, ignore, outside, RESOURCES, test} from '../system/fixture.mjs';
 import {withDrizzle} from './models.mjs';
 
 for (const resource of RESOURCES) {
-  test(`${resource}: a transaction never reads from a replica of Drizzle`, async (t) => {
+  test(`${resource}: a transaction reads from Drizzle's primary, or attach warns`, async (t) => {
     const postgres = resource === 'bank_pg';
     const [{source, add, get, close}, replica] = [withDrizzle(postgres), withDrizzle(postgres)];
     t.after(() => Promise.all([close(), replica.close()]));
@@ -15,14 +15,12 @@ for (const resource of RESOURCES) {
       await add(1, all[resource]);
       throw new Error(`read ${await get(all[resource])}`);
     }), /read 0/);
-    if (!db.$replicas) {
-      assert.throws(() => client.attach(resource, db), /hides the replicas/);
-      return;
-    }
+    const warnings = t.mock.method(process, 'emitWarning', ignore).mock;
     client.attach(resource, db);
+    assert.equal(warnings.calls.some((call) => /withReplicas/.test(call.arguments[0])), !db.$replicas);
     await client.transaction(async () => {
       await add(1, db);
-      assert.equal(await get(db), 0);
+      assert.equal(await get(db.$replicas ? db : db.$primary), 0);
       await assert.rejects(outside(() => get(db)), TypeError);  // The replica has no such row.
     });
   });

@@ -1,4 +1,4 @@
-import type { Borrower, StatementKind } from '../../drivers/borrower.js';
+import type { Borrower, Operation, StatementKind } from '../../drivers/borrower.js';
 export declare class Checkouts {
     #private;
     readonly main: Borrower;
@@ -7,5 +7,5 @@ export declare class Checkouts {
     /** It was released, or its local transaction has ended. */
     finish(borrower: Borrower): void;
     /** Called before each statement. Returns the reason for refusing it, if any. */
-    admit(borrower: Borrower, sql: string, kind: StatementKind): string | undefined;
+    admit(borrower: Borrower, operation: Operation, kind: StatementKind, inLocal: boolean): string | undefined;
 }

@@ -17,7 +17,8 @@ const WRITE_WAIT_MS = 10_000;
 const STREAM_DRAIN_MS = 5000;
 const STOP_WAIT_MS = 1000;
 const PRISMA_REFUSED = "Prisma runs the calls of concurrent requests in one request's context, so it cannot use an " +
-    'attached or enlisted pool: use client.scope({resource: prisma}, work) and client.manage(pool)';
+    'attached or enlisted pool: use client.scope({resource: prisma}, work) and client.manage(pool). If this ' +
+    'query is not from Prisma, pass its values only as the second argument';
 const CONTROL = new Set(['begin', 'commit', 'rollback', 'set-transaction', 'set-default']);
 class Guard {
     resource;
@@ -208,7 +209,8 @@ class Guard {
         // Only then is it known whether the transaction is serializable.
         if (this.session.native && !this.session.begun)
             await this.begin();
-        if (operation.fromPrisma && !this.session.native)
+        // Only a checkout is found through the asynchronous context.
+        if (operation.fromPrisma && borrower !== this.main)
             throw this.#misuse(PRISMA_REFUSED);
         const screened = (0, screen_js_1.screen)(operation.sql, kind, this.session);
         if (typeof screened === 'string')
@@ -216,7 +218,7 @@ class Guard {
         if (!this.session.begun || this.#beginning)
             await this.begin();
         const refused = (screened && await screened()) ??
-            (this.session.native ? undefined : this.#sharing.admit(borrower, operation.sql, kind));
+            (this.session.native ? undefined : this.#sharing.admit(borrower, operation, kind, this.#locals.has(borrower)));
         if (refused)
             throw this.#misuse(refused);
         if (screened && kind === 'forbidden')
