@@ -10,11 +10,10 @@ from ._api.handle import Batch, Handle, batch_statements, operation
 from ._api.repeat import repeat
 from ._branch.agent_branch import Statement
 from ._transaction.batch import BatchCall, BatchResult
-from ._transaction.join import JoinCore
 from ._transaction.locks import LockOptions
+from ._transaction.modes import new_join, new_transaction
 from ._transaction.shared import Patience, Shared
 from ._transaction.snapshot import SnapshotCore
-from ._transaction.transaction import TransactionCore
 from ._transport.agents import Addresses
 from ._transport.channels import Tls
 from ._transport.io import AsyncIo
@@ -91,7 +90,13 @@ class AsyncTransaction(Handle):
     @operation
     async def lock(self, name: str, *, wait: float = 0, shared: bool = False,
                    label: str = "") -> int:
-        return await self._lock(LockOptions(name, wait, shared, label))
+        return await self._core.lock(LockOptions(name, wait, shared, label))
+
+    @operation
+    async def promote(self) -> None:
+        """Makes a local-first transaction global. Call it before headers() or gtrid, which can't
+        await. It has no effect on other transactions."""
+        await self._core.promote()
 
     async def finish(self) -> None:
         await self._join("finish").leave(None)
@@ -138,8 +143,10 @@ class AsyncClient:
     def __init__(self, coordinators: Optional[Union[str, Sequence[str]]] = None, *,
                  agents: Optional[Addresses] = None, tls: Optional[Tls] = None,
                  agent_tls: Optional[Tls] = None, patience: Patience = Patience(),
-                 one_phase: Optional[bool] = None) -> None:
-        self._shared = Shared(AsyncIo(), coordinators, agents, tls, agent_tls, patience, one_phase)
+                 one_phase: Optional[bool] = None, local_first: bool = False,
+                 test_mode: bool = False) -> None:
+        self._shared = Shared(AsyncIo(), coordinators, agents, tls, agent_tls, patience, one_phase,
+                              local_first, test_mode)
 
     async def __aenter__(self) -> "AsyncClient":
         return self
@@ -154,10 +161,11 @@ class AsyncClient:
                     protocol: str = "2pc", connections: Optional[Mapping[str, Any]] = None,
                     resources: Sequence[str] = (), wait_applied: bool = True,
                     traceparent: str = "", one_phase: Optional[bool] = None,
-                    isolation: Optional[str] = None) -> AsyncTransaction:
+                    isolation: Optional[str] = None,
+                    local_first: Optional[bool] = None) -> AsyncTransaction:
         options = BeginOptions(label, client_key, timeout, protocol, resources, connections or {},
                                wait_applied, traceparent, one_phase, isolation)
-        return AsyncTransaction(TransactionCore(self._shared, options))
+        return AsyncTransaction(new_transaction(self._shared, options, local_first))
 
     def snapshot(self, resources: Sequence[str], *, label: str = "", timeout: float = 0,
                  traceparent: str = "") -> AsyncSnapshot:
@@ -165,7 +173,7 @@ class AsyncClient:
 
     def join(self, carrier: context.Carrier, *, connections: Optional[Mapping[str, Any]] = None,
              key: Optional[str] = None, fingerprint: str = "", label: str = "") -> AsyncTransaction:
-        core = JoinCore(self._shared, carrier, connections, key, fingerprint, label)
+        core = new_join(self._shared, carrier, connections, key, fingerprint, label)
         return AsyncTransaction(core)
 
     async def run_joined(self, carrier: context.Carrier,

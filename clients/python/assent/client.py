@@ -10,11 +10,10 @@ from ._api.handle import Batch, Handle, batch_statements, operation
 from ._api.repeat import repeat
 from ._branch.agent_branch import RowStream, Statement
 from ._transaction.batch import BatchCall, BatchResult
-from ._transaction.join import JoinCore
 from ._transaction.locks import LockOptions
+from ._transaction.modes import new_join, new_transaction
 from ._transaction.shared import Patience, Shared
 from ._transaction.snapshot import SnapshotCore
-from ._transaction.transaction import TransactionCore
 from ._transport.agents import Addresses
 from ._transport.channels import Tls
 from ._transport.io import BlockingIo, finish
@@ -121,7 +120,7 @@ class Transaction(Handle):
              label: str = "") -> int:
         """Takes a named lock until the transaction has ended in every database, and returns its
         fencing token. wait: seconds until LockNotAvailable aborts the transaction."""
-        return finish(self._lock(LockOptions(name, wait, shared, label)))
+        return finish(self._core.lock(LockOptions(name, wait, shared, label)))
 
     def finish(self) -> None:
         """Ends a join that was started with begin(), as the end of a with statement does."""
@@ -177,14 +176,17 @@ class Client:
     tls: the TLS settings. Default: ASSENT_TLS_* if ASSENT_COORDINATORS is used, else plaintext.
     agent_tls: those for agents. Default: the files of `tls`, unless a configured agent lacks TLS.
     patience: timeouts and retry periods.
-    one_phase: the default for its transactions."""
+    one_phase, local_first: the defaults for its transactions.
+    test_mode: for unit tests. No server is contacted, and the connections of a transaction commit
+        one after another, which is not atomic."""
 
     def __init__(self, coordinators: Optional[Union[str, Sequence[str]]] = None, *,
                  agents: Optional[Addresses] = None, tls: Optional[Tls] = None,
                  agent_tls: Optional[Tls] = None, patience: Patience = Patience(),
-                 one_phase: Optional[bool] = None) -> None:
+                 one_phase: Optional[bool] = None, local_first: bool = False,
+                 test_mode: bool = False) -> None:
         self._shared = Shared(BlockingIo(), coordinators, agents, tls, agent_tls, patience,
-                              one_phase)
+                              one_phase, local_first, test_mode)
 
     def __enter__(self) -> "Client":
         return self
@@ -200,7 +202,8 @@ class Client:
                     protocol: str = "2pc", connections: Optional[Mapping[str, Any]] = None,
                     resources: Sequence[str] = (), wait_applied: bool = True,
                     traceparent: str = "", one_phase: Optional[bool] = None,
-                    isolation: Optional[str] = None) -> Transaction:
+                    isolation: Optional[str] = None,
+                    local_first: Optional[bool] = None) -> Transaction:
         """Creates a transaction, which begins when its with statement is entered.
 
         label: shown by assentctl.
@@ -218,10 +221,12 @@ class Client:
             databases and registered SQLAlchemy engines, and off for other connections.
         isolation: "serializable" makes committed transactions of this level equivalent to a serial
             order over all databases. It applies to every branch and join. A conflict aborts the
-            transaction, so use `run`."""
+            transaction, so use `run`.
+        local_first: it is the database's own transaction, and needs no coordinator, until a second
+            connection, an agent, a named lock, headers() or gtrid promotes it."""
         options = BeginOptions(label, client_key, timeout, protocol, resources, connections or {},
                                wait_applied, traceparent, one_phase, isolation)
-        return Transaction(TransactionCore(self._shared, options))
+        return Transaction(new_transaction(self._shared, options, local_first))
 
     def snapshot(self, resources: Sequence[str], *, label: str = "", timeout: float = 0,
                  traceparent: str = "") -> Snapshot:
@@ -238,7 +243,7 @@ class Client:
         key: an idempotency key. If a join with it has finished, entering raises AlreadyJoined.
         fingerprint: a digest of the request. The same key with another one raises KeyMismatch.
         label: names the join in the cause of an abort. Default: the program's name."""
-        core = JoinCore(self._shared, carrier, connections, key, fingerprint, label)
+        core = new_join(self._shared, carrier, connections, key, fingerprint, label)
         return Transaction(core)
 
     def run_joined(self, carrier: context.Carrier,

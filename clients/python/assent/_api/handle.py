@@ -5,13 +5,13 @@ from typing import Any, Callable, Dict, Iterable, List, Optional, Sequence, Type
 
 from .. import context
 from .._branch.agent_branch import Statement
-from .._transaction import locks, running
+from .._transaction import running
 from .._transaction.join import JoinCore
+from .._transaction.testing import TestModeJoin
 from .._transaction.unit import Unit
 from .._values import private
 from ..errors import InvalidArgument
 from ..outcome import Result
-from ..v1 import common_pb2
 
 Method = TypeVar("Method", bound=Callable[..., Any])
 Batch = Iterable[Union[str, Sequence[Any]]]
@@ -79,7 +79,8 @@ class Handle:
     @property
     def gtrid(self) -> str:
         """The global transaction ID. Store it before the end if another process may have to ask
-        for the outcome (Client.resolve)."""
+        for the outcome (Client.resolve). Reading it promotes a local transaction; it is empty
+        after one that ended locally."""
         self._core.identify()
         return self._core.gtrid
 
@@ -104,6 +105,8 @@ class Handle:
         """The headers that let another service join this transaction (Client.join). With an
         access policy they contain a secret: don't log them."""
         self._core.exported = True
+        if self._core.local:
+            self._core.check_open()
         return {context.HEADER: context.write(self.gtrid, self.remaining, self._core.token)}
 
     @operation
@@ -120,13 +123,7 @@ class Handle:
         AlreadyJoined.result."""
         self._join("set_result").set_result(value)
 
-    def _join(self, method: str) -> JoinCore:
-        if not isinstance(self._core, JoinCore):
+    def _join(self, method: str) -> Union[JoinCore, TestModeJoin]:
+        if not isinstance(self._core, (JoinCore, TestModeJoin)):
             raise InvalidArgument(f"{method}() applies only to Client.join", gtrid=self._core.gtrid)
         return self._core
-
-    async def _lock(self, options: locks.LockOptions) -> int:
-        self._core.locking = True
-        await self._core.ensure_gtrid()
-        owner = common_pb2.LockOwner(gtrid=self.gtrid)
-        return (await locks.acquire(self._core.shared, options, owner, self._core.token)).token

@@ -63,6 +63,11 @@ class Guard:
         if guard_of(self.driver.connection) is self:
             del _active[id(self.driver.connection)]
 
+    def pause(self, wake: Callable[[], Coroutine[Any, Any, None]]) -> None:
+        """Makes further calls wait for `wake`, while the transaction is being promoted."""
+        with _lock:
+            self.started, self.wake = False, wake
+
     def seal(self) -> Optional[Aborted]:
         """Refuses all further calls. Returns why the work can't be committed, if it can't."""
         with _lock:

@@ -58,6 +58,7 @@ class OwnBranch:
         self.state = State.NEW
         self.vote = OwnVote(driver.session, (client, resource))
         self.used = False  # The branch was begun on the connection, or that was tried.
+        self.local = False  # Its transaction has begun, and is not a branch (see member.py).
         self.discarded = False  # The connection was closed instead of being given back.
         self.escaped = False  # The application ended the transaction on it.
         self.missing = False  # The prepared branch was gone at its commit.
@@ -75,8 +76,7 @@ class OwnBranch:
         async with self._starting:
             self.guard.attach()
             try:
-                session = await self.driver.take(self._io)
-                self.held.connection_id = "" if session is None else str(session)
+                self._note_session(await self._take_connection())
             except BaseException as error:
                 self.guard.detach()
                 if not isinstance(error, InvalidArgument):
@@ -84,9 +84,20 @@ class OwnBranch:
                 lost = _diagnosis(error).cause is BranchCause.CONNECTION_LOST
                 self.discarded = lost or self.driver.closed()
                 raise
-            if age_ms := self.driver.session.age_ms():
-                self.held.age_ms = age_ms
             self.state = State.TAKEN
+
+    async def _take_connection(self) -> Optional[int]:
+        return await self.driver.take(self._io)
+
+    async def _release_connection(self) -> None:
+        await self.driver.give_back(self._io)
+
+    def _note_session(self, session: Optional[int]) -> None:
+        self.held.connection_id = "" if session is None else str(session)
+        self.held.age_ms = self.driver.session.age_ms()
+
+    async def identify(self) -> None:
+        """Completes `held`, unless take() has done so."""
 
     def offer_vote(self) -> None:
         """Before Begin, since only a branch that it registers can vote itself."""
@@ -372,7 +383,7 @@ class OwnBranch:
             return
         try:
             with exempt(self.driver.connection):
-                await self.driver.give_back(self._io)
+                await self._release_connection()
         except Exception as failed:
             log.info("%s: its connection could not be released: %s", self.resource, failed)
             await self._close()

@@ -1,4 +1,5 @@
 """What a branch needs from a connection, whatever its driver."""
+import enum
 from abc import ABC, abstractmethod
 from typing import Any, Callable, Optional, Sequence
 
@@ -9,6 +10,15 @@ from .exemption import exempt
 from .session_state import state_of
 
 IN_TRANSACTION = "the connection is already in a transaction: commit it or roll it back first"
+
+
+class Status(enum.Enum):
+    """Of a connection's transaction."""
+
+    UNKNOWN = enum.auto()
+    IDLE = enum.auto()
+    OPEN = enum.auto()
+    FAILED = enum.auto()
 
 
 def begin_modes(isolation: Optional[str], read_only: Optional[bool],
@@ -49,6 +59,16 @@ class Driver(ABC):
     @abstractmethod
     async def take(self, io: Io) -> Optional[int]:
         """Readies the connection for a branch. Returns its ID on the server, unless it is lost."""
+
+    async def hold(self, io: Io) -> None:
+        """The first part of take(). It sends nothing."""
+
+    async def identify(self, io: Io) -> Optional[int]:
+        """The second part of take(). It may run inside a transaction."""
+        raise NotImplementedError
+
+    def status(self) -> Status:
+        return Status.UNKNOWN
 
     @abstractmethod
     def execute(self, sql: str) -> Any:

@@ -3,7 +3,7 @@ from typing import Iterator, List, Optional
 
 from .._generated import database_errors as table
 from .._generated.database_errors import Condition, Phase, is_retryable
-from ..errors import Aborted
+from ..errors import Aborted, Error
 from ..outcome import Abort, AbortCause, BranchCause
 
 CONFLICTS = frozenset({BranchCause.SERIALIZATION, BranchCause.DEADLOCK, BranchCause.LOCK_TIMEOUT})
@@ -82,6 +82,14 @@ def _is_socket_error(error: BaseException) -> bool:
         return "Connection not available" in str(error)
     # asyncpg, after the server's final error and before the socket has closed.
     return type(error).__name__ == "InternalClientError" and "another operation (2)" in str(error)
+
+
+def database_cause(error: BaseException) -> Optional[BaseException]:
+    """The error of a driver or framework that caused an error of this package, if one did."""
+    cause: Optional[BaseException] = error
+    while isinstance(cause, Error):
+        cause = cause.__cause__
+    return cause if cause is not None and is_database_error(cause) else None
 
 
 def branch_failure(resource: str, message: str, cause: BranchCause, code: str = "") -> Aborted:

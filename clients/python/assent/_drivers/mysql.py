@@ -23,9 +23,15 @@ class Mysql(Driver):
         self.package = package
 
     async def take(self, io: Io) -> int:
+        await self.hold(io)
+        return await self.identify(io)
+
+    async def hold(self, io: Io) -> None:
         # XA START is to refuse such a connection before the body runs.
         if getattr(self.connection, "server_status", 0) & _IN_TRANSACTION:
             self.lazy = False
+
+    async def identify(self, io: Io) -> int:
         known = self.session.connection_id
         if known is None or self.closed() or self.session.handshake != self._handshake():
             known = await self._identify(io)

@@ -11,11 +11,13 @@ from .._values import private
 from ..errors import InvalidArgument
 from ..outcome import BranchCause
 from . import screening
-from .base import Driver, begin_modes, first_field
+from .base import Driver, Status, begin_modes, first_field
 from .database_errors import Diagnosis
 from .exemption import exempt
 
 _IDLE, _ACTIVE = 0, 1  # PGTransactionStatusType
+_STATUSES = {_IDLE: Status.IDLE, 2: Status.OPEN, 3: Status.FAILED}
+_PSYCOPG2_READY = 1
 _BACKEND_PID = "SELECT pg_backend_pid()::text"
 _LOCKS_ROWS = re.compile(r"\bFOR\s+(?:NO\s+)?(?:KEY\s+)?(?:UPDATE|SHARE)\b", re.I)
 _PSYCOPG2_LEVELS = {1: "read committed", 2: "repeatable read", 3: "serializable",
@@ -42,7 +44,7 @@ def _stored(value: Any, prefix: str) -> str:
     return value[len(prefix):] if isinstance(value, str) and value.startswith(prefix) else ""
 
 
-class _Postgresql(Driver):
+class Postgresql(Driver):
     multi_statement = tells = True
 
     async def _identify(self, io: Io, announced: int) -> Optional[int]:
@@ -61,8 +63,22 @@ class _Postgresql(Driver):
     async def _query_pid(self, io: Io) -> int:
         return int(await self.tell(io, [_BACKEND_PID]))
 
+    def begins_implicitly(self) -> bool:
+        """Whether the driver sends BEGIN before a statement that is outside a transaction."""
+        return False
 
-class _Libpq(_Postgresql):
+    async def set_autocommit(self, io: Io, value: bool) -> None:
+        """For a driver that can begin implicitly."""
+
+    async def forget_transaction(self, io: Io) -> None:
+        """After a transaction that began implicitly was ended by SQL text."""
+
+    @abstractmethod
+    async def end(self, io: Io, commit: bool) -> bool:
+        """Ends the transaction. False: the server has answered with a rollback, if that shows."""
+
+
+class _Libpq(Postgresql):
     """The driver is in autocommit mode during the branch, so that it sends no BEGIN itself."""
 
     def __init__(self, connection: Any) -> None:
@@ -72,16 +88,40 @@ class _Libpq(_Postgresql):
     @abstractmethod
     def _configured_modes(self) -> str: ...
 
-    async def _set_autocommit(self, io: Io, value: bool) -> None:
+    async def set_autocommit(self, io: Io, value: bool) -> None:
         self.connection.autocommit = value
 
-    async def take(self, io: Io) -> Optional[int]:
+    def begins_implicitly(self) -> bool:
+        return not self.connection.autocommit
+
+    def status(self) -> Status:
+        if self.closed():
+            return Status.UNKNOWN
+        return _STATUSES.get(self.connection.info.transaction_status, Status.UNKNOWN)
+
+    async def end(self, io: Io, commit: bool) -> bool:
+        if self.connection.autocommit:
+            await self.run(io, "COMMIT" if commit else "ROLLBACK")
+        else:
+            await self._call(io, self.connection.commit if commit else self.connection.rollback)
+        return commit
+
+    async def forget_transaction(self, io: Io) -> None:
+        await self.end(io, commit=False)  # It sends nothing if there is none.
+
+    async def identify(self, io: Io) -> Optional[int]:
+        return await self._identify(io, self.connection.info.backend_pid)
+
+    async def hold(self, io: Io) -> None:
         self.require_idle(self.connection.info.transaction_status == _IDLE)
         self.modes = self._configured_modes()
         self._autocommit = self.connection.autocommit
-        await self._set_autocommit(io, True)
+        await self.set_autocommit(io, True)
+
+    async def take(self, io: Io) -> Optional[int]:
+        await self.hold(io)
         try:
-            return await self._identify(io, self.connection.info.backend_pid)
+            return await self.identify(io)
         except BaseException:
             with suppress(Exception), exempt(self.connection):
                 await self.give_back(io)
@@ -95,7 +135,7 @@ class _Libpq(_Postgresql):
 
     async def give_back(self, io: Io) -> None:
         self.require_idle(self.connection.info.transaction_status == _IDLE)
-        await self._set_autocommit(io, self._autocommit)
+        await self.set_autocommit(io, self._autocommit)
 
     def cancel(self) -> None:
         self.connection.cancel()
@@ -131,10 +171,17 @@ class Psycopg2(_Libpq):
         return _stored(await self._call(io, self._fetch, f"{sql}; {_SHOW_TOLD}"), prefix)
 
     async def _query_pid(self, io: Io) -> int:
+        idle = self.status() is Status.IDLE
         pid = int(await self._call(io, self._fetch, _BACKEND_PID))
-        with exempt(self.connection):
-            self.connection.commit()  # See give_back.
+        if idle:
+            with exempt(self.connection):
+                self.connection.commit()  # See give_back.
         return pid
+
+    async def forget_transaction(self, io: Io) -> None:
+        if self.connection.status != _PSYCOPG2_READY and self.status() is Status.IDLE:
+            await self.run(io, "BEGIN")  # Otherwise the server would log a warning.
+        await super().forget_transaction(io)
 
     async def run_before_branch(self, io: Io, sql: str) -> None:
         await self.run(io, sql)
@@ -202,14 +249,14 @@ class Psycopg(_Libpq):
 class AsyncPsycopg(Psycopg):
     asynchronous = True
 
-    async def _set_autocommit(self, io: Io, value: bool) -> None:
+    async def set_autocommit(self, io: Io, value: bool) -> None:
         await io.outside(self.connection.set_autocommit, value)
 
     async def execute(self, sql: str) -> Any:
         return await self.connection.execute(sql, prepare=False)
 
 
-class Asyncpg(_Postgresql):
+class Asyncpg(Postgresql):
     package = "asyncpg"
     asynchronous = interruptible = True
 
@@ -221,12 +268,29 @@ class Asyncpg(_Postgresql):
 
     async def take(self, io: Io) -> Optional[int]:
         self.require_idle(not self.closed() and not self.connection.is_in_transaction())
-        pid = await self._identify(io, self.connection.get_server_pid())
+        pid = await self.identify(io)
         if self.closed():
             return None
+        await self.hold(io)
+        return pid
+
+    async def hold(self, io: Io) -> None:
+        self.require_idle(not self.closed() and not self.connection.is_in_transaction())
         # With an outer transaction on record, transaction() uses savepoints and cursors work.
         private.ASYNCPG_TRANSACTION.set(self.connection, self.connection.transaction())
-        return pid
+
+    async def identify(self, io: Io) -> Optional[int]:
+        return await self._identify(io, self.connection.get_server_pid())
+
+    def status(self) -> Status:
+        if self.closed():
+            return Status.UNKNOWN
+        return Status.OPEN if self.connection.is_in_transaction() else Status.IDLE
+
+    async def end(self, io: Io, commit: bool) -> bool:
+        with exempt(self.connection):
+            tag: str = await self.connection.execute("COMMIT" if commit else "ROLLBACK")
+        return tag == "COMMIT"
 
     async def _query_pid(self, io: Io) -> int:
         received = bytearray()

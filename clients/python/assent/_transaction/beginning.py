@@ -20,15 +20,16 @@ _TRACEPARENT = "traceparent"
 
 class Beginning:
     def __init__(self, shared: Shared, options: BeginOptions, own: Sequence[OwnBranch],
-                 one_phase: bool) -> None:
+                 one_phase: bool, promotion: bool = False) -> None:
         self.traceparent = ""
         self._shared = shared
         self._options = options
-        self._own = own
+        self.own = own
         self._one_phase = one_phase
+        self._patience = shared.patience.promote if promotion else shared.patience.begin
         self._recurs = False
         self._kind: Optional[Hashable] = None  # None: it can't be begun ahead.
-        if not (options.client_key or options.traceparent or options.snapshot):
+        if not (options.client_key or options.traceparent or options.snapshot or promotion):
             self._kind = (options.timeout, options.label, options.protocol, one_phase,
                           options.isolation, *options.resources,
                           *[(one.resource, one.held.connection_id, one.held.mark) for one in own])
@@ -63,7 +64,7 @@ class Beginning:
         request.protocol, request.isolation = PROTOCOLS[options.protocol], options.level
         for resource in options.resources:
             request.branches.add(resource=resource)
-        for own in self._own:
+        for own in self.own:
             request.branches.add(resource=own.resource, app_held=own.held)
 
     async def _call(self, coordinators: Coordinators) -> api.BeginReply:
@@ -73,7 +74,7 @@ class Beginning:
         trace = trace_headers(options.traceparent)
         try:
             reply: api.BeginReply = await coordinators.call(
-                "Begin", request, time.monotonic() + self._shared.patience.begin, is_transient,
+                "Begin", request, time.monotonic() + self._patience, is_transient,
                 headers=trace, group=FIRST_GROUP if options.snapshot else None)
         except CallFailed as failed:
             if options.snapshot and failed.failure.code is StatusCode.FAILED_PRECONDITION:

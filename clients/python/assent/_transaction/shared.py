@@ -14,11 +14,13 @@ from .._transport.failure import CallFailed
 from .._transport.io import Io
 from .._transport.kinds import Kinds
 from .._values import replies
+from .._values.log import log
 from ..errors import AccessDenied, InvalidArgument
 from ..outcome import Outcome, Result
 from ..v1 import transaction_service_pb2 as api
 from .activity import Activity
 from .open_joins import OpenJoins
+from .promotions import Promotions
 from .reports import Reports
 
 
@@ -34,6 +36,8 @@ class Patience:
     work: float = 5
     commit: float = 30
     rollback: float = 5
+    # How long a promotion waits for a leader. Meanwhile it holds a connection and its locks.
+    promote: float = 2
 
     def check(self) -> None:
         for name, seconds in vars(self).items():
@@ -51,8 +55,15 @@ def _leave(open_joins: OpenJoins, reports: Reports, attendance: Attendance) -> N
 class Shared:
     def __init__(self, io: Io, coordinators: Optional[Union[str, Sequence[str]]],
                  agents: Optional[Addresses], tls: Optional[Tls],
-                 agent_tls: Optional[Tls], patience: Patience, one_phase: Optional[bool]) -> None:
+                 agent_tls: Optional[Tls], patience: Patience, one_phase: Optional[bool],
+                 local_first: bool = False, test_mode: bool = False) -> None:
         patience.check()
+        for name, value in (("local_first", local_first), ("test_mode", test_mode)):
+            if not isinstance(value, bool):
+                raise InvalidArgument(f"{name} is {value!r}: pass True or False")
+        self.local_first = local_first
+        self.test_mode = test_mode
+        self.promotions = Promotions()
         self.one_phase = one_phase
         # Released programs combine `tls` with agents that have no certificate.
         tls_optional = tls is not None and agent_tls is None
@@ -71,6 +82,10 @@ class Shared:
         self.warned_of_untracked_joins = False
         self.patience = patience
         self.coordinators = Coordinators(io, coordinators, tls, patience.one_try)
+        if test_mode:
+            self.coordinators.refusal = "test mode has no coordinator: run this test with a cluster"
+            log.warning("Assent is in test mode: transactions are not atomic across databases or "
+                        "services")
         self.agents = Agents(
             io, () if agents is None else agents, agent_tls, patience.work,
             AgentDirectory(io, self.coordinators, DEFAULT_AGENT if agents is None else None),

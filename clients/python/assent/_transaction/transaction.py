@@ -3,7 +3,7 @@ sent at all, and what may be said of its end."""
 import threading
 import time
 from contextlib import suppress
-from typing import List, Optional, Set
+from typing import List, Optional, Sequence, Set
 
 from .._branch import scope
 from .._branch.own_branch import OwnBranch, State, each
@@ -87,18 +87,22 @@ class TransactionCore(Unit):
         eager = [one for one in own if one.guard.wake is None]
         return len(eager) < 2 and any(one.held.tells and one.vote.verified for one in eager or own)
 
-    async def _send_begin(self, coordinators: Coordinators) -> None:
+    async def _beginning(self) -> Beginning:
         # The agent checks the role of a connection that is passed to enlist().
         own = [one for one in self.own
                if one.state is State.TAKEN and (one.driver.managed or not self.deferred)]
         for one in own:
+            await one.identify()
             one.offer_vote()
-        beginning = Beginning(self.shared, self._options, own, self._may_commit_in_one_phase(own))
+        return Beginning(self.shared, self._options, own, self._may_commit_in_one_phase(own))
+
+    async def _send_begin(self, coordinators: Coordinators) -> None:
+        beginning = await self._beginning()
         reply = await beginning.obtain(coordinators)
         calls = Ending(self.shared, beginning, reply, self._options.wait_applied)
         with self._adopting:
             if self._calls is None and self.result is None:
-                self._adopt(reply, own)
+                self._adopt(reply, beginning.own)
                 self.traceparent, self._calls = beginning.traceparent, calls
         if self._calls is not calls:  # identify() or a rollback came first.
             with suppress(CallFailed):
@@ -112,7 +116,7 @@ class TransactionCore(Unit):
             raise InvalidArgument("the coordinator is too old for isolation across databases: "
                                   "upgrade it", gtrid=self.gtrid)
 
-    def _adopt(self, reply: api.BeginReply, own: List[OwnBranch]) -> None:
+    def _adopt(self, reply: api.BeginReply, own: Sequence[OwnBranch]) -> None:
         self.gtrid, self.token = reply.gtrid, reply.token
         self.deadline = time.monotonic() + reply.remaining_ms / 1000
         self._work.until = max(self._work.until, self.deadline)

@@ -11,10 +11,13 @@ from typing import (Any, AsyncIterator, Callable, ClassVar, Dict, Iterator, List
                     Protocol, Set)
 
 from .._branch import scope
+from .._branch.member import Member
 from .._branch.own_branch import OwnBranch, State, each, prepare_all
 from .._branch.patching import restore_wrappers
 from .._drivers.base import Driver
 from .._drivers.database_errors import Diagnosis, is_database_error
+from .._drivers.detection import driver_of
+from .._drivers.local import Ends
 from .._generated.database_errors import Condition
 from .._transport.agents import AgentFailed, explain
 from .._transport.backoff import left
@@ -24,7 +27,7 @@ from ..errors import Aborted, AtomicityViolated, Error, InvalidArgument, Stateme
 from ..outcome import Abort, AbortCause, BranchCause, Result
 from ..v1 import branch_service_pb2, common_pb2
 from ..v1.transaction_service_pb2 import RollbackRequest
-from . import callbacks
+from . import callbacks, locks
 from .agent_work import AgentWork
 from .shared import Shared
 
@@ -79,6 +82,7 @@ class Unit(scope.Scope):
         self.across_retries: Dict[object, Any] = {}  # Shared by the attempts of Client.run.
         self.own: List[OwnBranch] = []
         self.deferred = False  # Its Begin call is left to its first use.
+        self.local = False  # It is local first, and has not been promoted.
         self.exported = False  # Its context may have reached another service.
         self.locking = False  # It has requested a named lock.
         self.bindings: List[Binding] = []
@@ -158,6 +162,45 @@ class Unit(scope.Scope):
     def identify(self) -> None:
         """ensure_gtrid() for a caller that can't await."""
 
+    async def promote(self) -> None:
+        await self.ensure_gtrid()
+
+    async def lock(self, options: locks.LockOptions) -> int:
+        self.locking = True
+        await self.ensure_gtrid()
+        owner = common_pb2.LockOwner(gtrid=self.gtrid)
+        return (await locks.acquire(self.shared, options, owner, self.token)).token
+
+    async def use(self, resource: str, connection: Any, ends: Optional[Ends] = None) -> Member:
+        """Adds a connection that a framework owns, before its first statement. The driver is not
+        intercepted, so the framework must call check_open() before each later statement."""
+        with self.working():
+            driver = driver_of(connection)
+            if any(own.driver.connection is driver.connection for own in self.own):
+                raise InvalidArgument(f"{resource}: the connection is already part of the "
+                                      "transaction", gtrid=self.gtrid)
+            driver.managed = True
+            member = Member(self.shared.io, resource, driver, self.finisher,
+                            self.shared.attendance.client, guarded=False, ends=ends)
+            await member.take()
+            self.own.append(member)
+            await self._activate(member)
+            return member
+
+    async def _activate(self, own: OwnBranch, role: str = "") -> None:
+        if not await self._begin_locally(own):
+            await self.ensure_gtrid()
+            if own.local or not own.used:  # Otherwise it was promoted just now.
+                await self._begin_branch(own, role)
+
+    async def _begin_locally(self, own: OwnBranch) -> bool:
+        """Begins a local transaction on the connection, if the unit allows one."""
+        return False
+
+    def _new_branch(self, resource: str, driver: Driver) -> OwnBranch:
+        return OwnBranch(self.shared.io, resource, driver, self.finisher,
+                         self.shared.attendance.client)
+
     async def _take_given(self, may_enlist: bool) -> bool:
         """Takes `connections`. Returns whether some are not opened before their first use, which
         is possible only if agents `may_enlist` them."""
@@ -176,7 +219,7 @@ class Unit(scope.Scope):
         try:
             driver = await self.frameworks.adopt(self, connection, lazily and io.blocks)
             self.check_open()
-            own = OwnBranch(io, resource, driver, self.finisher, self.shared.attendance.client)
+            own = self._new_branch(resource, driver)
             self.own.append(own)
             self.guards.append(own.guard)
             await own.take()
@@ -191,6 +234,8 @@ class Unit(scope.Scope):
 
     async def _wake(self, own: OwnBranch) -> None:
         with self.working():
+            if await self._begin_locally(own):
+                return
             await self.ensure_gtrid()
             async with self._enlisting:
                 try:
@@ -205,12 +250,11 @@ class Unit(scope.Scope):
 
     async def enlist(self, resource: str, connection: Any, role: str = "") -> None:
         with self.working():
-            own = await self._take(resource, connection)
-            await self.ensure_gtrid()
-            await self._begin_branch(own, role)
+            await self._activate(await self._take(resource, connection), role)
 
     async def _begin_branch(self, own: OwnBranch, role: str = "") -> None:
         if not own.gid:
+            await own.identify()
             request = branch_service_pb2.EnlistRequest(
                 gtrid=self.gtrid, resource=own.resource, app_held=own.held,
                 open_id=uuid.uuid4().hex, role=role, token=self.token)
@@ -416,7 +460,7 @@ class Unit(scope.Scope):
 
     async def _abandon_own(self) -> None:
         self._seal()
-        await each(self.shared.io, OwnBranch.abandon, self.own)
+        await each(self.shared.io, lambda own: own.abandon(), self.own)
 
     async def _leave_to_agents(self) -> None:
         """Also releases the connections that were never used."""

@@ -72,6 +72,7 @@ class Coordinators:
         self._routes = Routes([check_address("coordinators", address) for address in addresses])
         self._nodes: Dict[str, _Node] = {}
         self.ahead = BegunAhead()
+        self.refusal = ""  # If set, every call fails with it.
         self._twin: Optional[Coordinators] = None
         if not io.blocks:
             self._twin = copy.copy(self)
@@ -103,6 +104,8 @@ class Coordinators:
         headers: go with the call, and are replaced by those of the answer.
         server_wait: seconds for which the request lets the server wait.
         group: by default that of the request's gtrid."""
+        if self.refusal:
+            raise InvalidArgument(f"{verb}: {self.refusal}")
         if group is None and verb not in ("Begin", "Batch"):
             group = group_of(getattr(request, "gtrid", ""))
         address = self._routes.first(group)

@@ -5,7 +5,7 @@ import assent
 from cluster import HANG_TIMEOUT, Cluster, wait_until
 
 PATIENCE = assent.Patience(begin=HANG_TIMEOUT, work=HANG_TIMEOUT, commit=HANG_TIMEOUT,
-                           rollback=HANG_TIMEOUT)
+                           rollback=HANG_TIMEOUT, promote=HANG_TIMEOUT)
 
 
 def blocking_client(cluster: Cluster) -> assent.Client:

@@ -1,0 +1,135 @@
+"""Begins and ends a database's own transaction (docs/internals/promotion.md)."""
+import re
+import secrets
+from abc import ABC, abstractmethod
+from contextlib import asynccontextmanager, suppress
+from typing import Any, AsyncIterator, Callable, NamedTuple, Optional
+
+from .._transport.io import Io
+from ..errors import InvalidArgument
+from .base import Driver, Status
+from .mysql import Mysql
+from .postgresql import Postgresql
+
+_FORMAT_ID = 1095978572
+_RESOURCE = re.compile(r"[a-z][a-z0-9_]{0,31}")
+
+
+class Ends(NamedTuple):
+    """A framework's own calls that end a PostgreSQL transaction which it has begun."""
+
+    commit: Callable[[], Any]
+    rollback: Callable[[], Any]
+
+
+class LocalTransaction(ABC):
+    """The methods raise the driver's errors."""
+
+    name = ""  # AppHeld.local_name
+    implicit = False  # The driver sends BEGIN before the first statement.
+
+    def __init__(self, io: Io, driver: Driver) -> None:
+        self._io = io
+        self._driver = driver
+
+    @abstractmethod
+    async def begin(self) -> None: ...
+
+    async def end_work(self) -> None:
+        """Precedes commit(). After an error, nothing was committed."""
+
+    @abstractmethod
+    async def commit(self) -> bool:
+        """False: the database has rolled back instead."""
+
+    @abstractmethod
+    async def rollback(self) -> None: ...
+
+    async def settle(self) -> None:
+        """Tells the driver that SQL text has ended its transaction."""
+
+    @asynccontextmanager
+    async def outside(self) -> AsyncIterator[None]:
+        """Statements in this block do not begin a transaction."""
+        yield
+
+
+class _Xa(LocalTransaction):
+    """A plain transaction could not be prepared."""
+
+    def __init__(self, io: Io, driver: Driver, resource: str) -> None:
+        super().__init__(io, driver)
+        if _RESOURCE.fullmatch(resource) is None:
+            raise InvalidArgument(f"the resource is {resource!r}: pass its name in the agent's "
+                                  "configuration, of up to 32 lowercase letters, digits or '_'")
+        self.name = secrets.token_hex(16)
+        self._xid = f"'{self.name}','{resource}',{_FORMAT_ID}"
+
+    async def begin(self) -> None:
+        await self._driver.run(self._io, f"XA START {self._xid}")
+
+    async def end_work(self) -> None:
+        await self._driver.run(self._io, f"XA END {self._xid}")
+
+    async def commit(self) -> bool:
+        await self._driver.run(self._io, f"XA COMMIT {self._xid} ONE PHASE")
+        return True
+
+    async def rollback(self) -> None:
+        with suppress(Exception):  # It fails in a deadlock victim.
+            await self.end_work()
+        await self._driver.run(self._io, f"XA ROLLBACK {self._xid}")
+
+
+class _Plain(LocalTransaction):
+    _driver: Postgresql
+
+    def __init__(self, io: Io, driver: Postgresql, ends: Optional[Ends]) -> None:
+        super().__init__(io, driver)
+        self.implicit = driver.begins_implicitly()
+        self._ends = ends
+
+    async def begin(self) -> None:
+        if not self.implicit and self._driver.status() is Status.IDLE:
+            await self._driver.run(self._io, f"BEGIN {self._driver.modes}".rstrip())
+
+    async def commit(self) -> bool:
+        if self._ends is None:
+            return await self._driver.end(self._io, commit=True)
+        await self._io.outside(self._ends.commit)
+        return True
+
+    async def rollback(self) -> None:
+        if self._ends is None:
+            await self._driver.end(self._io, commit=False)
+        else:
+            await self._io.outside(self._ends.rollback)
+
+    async def settle(self) -> None:
+        if self.implicit:
+            await self._driver.forget_transaction(self._io)
+
+    @asynccontextmanager
+    async def outside(self) -> AsyncIterator[None]:
+        if self.implicit:
+            await self.settle()
+            await self._driver.set_autocommit(self._io, True)
+        try:
+            yield
+        finally:
+            if self.implicit and not self._driver.closed():
+                await self._driver.set_autocommit(self._io, False)
+
+
+def supports_local(driver: Driver) -> bool:
+    return isinstance(driver, (Mysql, Postgresql))
+
+
+def local_transaction(io: Io, driver: Driver, resource: str,
+                      ends: Optional[Ends]) -> LocalTransaction:
+    if isinstance(driver, Postgresql):
+        return _Plain(io, driver, ends)
+    if isinstance(driver, Mysql):
+        return _Xa(io, driver, resource)
+    raise InvalidArgument("a local transaction needs a connection of a supported driver, not an "
+                          "assent.Session")
