@@ -91,8 +91,21 @@ class Member(OwnBranch):
         begin another transaction unnoticed."""
         self._restarted |= self.local and self.driver.status() is Status.IDLE
 
+    def note_failure(self, error: Exception) -> None:
+        """A framework calls it after a statement has failed, so that a transient cause is known."""
+        failure = from_driver(self.resource, "a statement on its connection failed", error,
+                              self.driver.closed(), own_statement=False)
+        if self.guard.failure is None:
+            self.guard.last_failure = failure
+            if failure.branch_cause is BranchCause.CONNECTION_LOST:
+                self.guard.failure = failure
+
     def check_intact(self, promoting: bool = True) -> None:
         """Raises if the local transaction has failed, or was ended on its connection."""
+        if self.guard.running or self.driver.streaming():
+            raise branch_failure(self.resource, "a statement is still running on its connection: "
+                                 "use the other database before it starts",
+                                 BranchCause.STATEMENT_RUNNING)
         status = self.driver.status()
         if status is Status.FAILED:
             raise branch_failure(self.resource, "a statement has failed, and was not rolled back "

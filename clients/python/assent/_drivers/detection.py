@@ -9,11 +9,17 @@ from .postgresql import Asyncpg, AsyncPsycopg, Psycopg, Psycopg2
 from .session import Session
 
 
+def behind_proxies(connection: Any) -> Any:
+    """Tracing libraries wrap connections."""
+    while hasattr(connection, "__wrapped__"):
+        connection = connection.__wrapped__
+    return connection
+
+
 def driver_of(given: Any) -> Driver:
+    given = behind_proxies(given)
     if isinstance(given, Session):
         return given
-    if hasattr(given, "__wrapped__"):  # A proxy of a tracing library.
-        return driver_of(given.__wrapped__)
     cls: type = type(given)
     adapter = _adapter_of(cls)
     if adapter is not None and hasattr(given, "cursor"):

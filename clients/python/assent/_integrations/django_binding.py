@@ -1,8 +1,7 @@
 """Makes Django treat an Assent transaction as its outermost atomic block."""
 import functools
-import threading
 from contextlib import suppress
-from typing import Any, Callable, Dict
+from typing import Any, Dict, Optional
 
 from django.conf import settings
 from django.db import DEFAULT_DB_ALIAS, connection, connections, transaction
@@ -10,16 +9,17 @@ from django.db.backends.base.base import BaseDatabaseWrapper
 from django.db.backends.base.features import BaseDatabaseFeatures
 
 from .._branch import scope
-from .._branch.guard import guard_of, late_work
+from .._branch.guard import Guard, guard_of, late_work
 from .._drivers.base import Driver
-from .._drivers.detection import driver_of
+from .._drivers.detection import behind_proxies, driver_of
 from .._transaction.unit import Unit
-from .._transport.io import BACKGROUND_THREAD, finish
+from .._transport.io import finish
 from .._values import private
 from ..errors import Aborted
 from ..outcome import Abort, AbortCause
 from . import django_exposure
 from .django_dormant import Dormant, dormant_of
+from .django_scope import run_hook
 
 
 class _SupportsIgnoreConflicts:
@@ -31,7 +31,7 @@ class _SupportsIgnoreConflicts:
             return True
         wrapper = features.connection
         # Reading `connection` begins a dormant branch. Only then does a join know its level.
-        guard = guard_of(wrapper.connection) if wrapper.vendor == "postgresql" else None
+        guard = guard_behind(wrapper.connection) if wrapper.vendor == "postgresql" else None
         return guard is None or not guard.serializable
 
 
@@ -77,17 +77,17 @@ def adopt(unit: Unit, given: Any, lazily: bool) -> Driver:
     return driver
 
 
-def _run_hook(hook: Callable[[], Any]) -> None:
-    try:
-        hook()
-    finally:
-        if threading.current_thread().name == BACKGROUND_THREAD:
-            connections.close_all()
+def guard_behind(connection: Any) -> Optional[Guard]:
+    return guard_of(behind_proxies(connection))
+
+
+def is_enlisted(wrapper: Any) -> bool:
+    return bool(dormant_of(wrapper) or guard_behind(wrapper.connection))
 
 
 def note_refusal(wrapper: Any) -> None:
     """Called before a statement. After a failure, Django refuses it before the guard sees it."""
-    if wrapper.needs_rollback and (guard := guard_of(vars(wrapper).get("connection"))):
+    if wrapper.needs_rollback and (guard := guard_behind(vars(wrapper).get("connection"))):
         guard.refused = True
 
 
@@ -179,14 +179,14 @@ class DjangoBinding:
         wrapper = self.wrapper
         if dormant := dormant_of(wrapper):
             dormant.stop()
-        self._unit.callbacks += [functools.partial(_run_hook, entry[1])
+        self._unit.callbacks += [functools.partial(run_hook, entry[1])
                                  for entry in wrapper.run_on_commit]
         self._swap(self._saved)
         with suppress(ValueError):  # The application may have replaced the list.
             wrapper.execute_wrappers.remove(_watch_statement)
         for own in self._unit.own:
             # A driver's connection that the application has passed in is not managed.
-            if own.driver.connection is self._connection and own.driver.managed:
+            if own.driver.connection is behind_proxies(self._connection) and own.driver.managed:
                 await own.discard_if_refused()
         if self._unit.discarded(self._connection) or wrapper.closed_in_transaction:
             if getattr(wrapper, "pool", None):

@@ -1,6 +1,7 @@
 """Notices the first use of a Django database, and sends it nothing until then."""
 from typing import Any, Callable, Dict, List, Optional
 
+from django.db import OperationalError
 from django.db.backends.base.base import BaseDatabaseWrapper
 
 from .._values import private
@@ -35,11 +36,16 @@ class Dormant:
             for name in self._overrides():
                 del self._attributes[name]
 
+    def _position(self, savepoint: str) -> int:
+        if savepoint not in self.savepoints:
+            raise OperationalError(f"savepoint {savepoint!r} does not exist")
+        return self.savepoints.index(savepoint)
+
     def _release(self, savepoint: str) -> None:
-        del self.savepoints[self.savepoints.index(savepoint):]
+        del self.savepoints[self._position(savepoint):]
 
     def _roll_back_to(self, savepoint: str) -> None:
-        del self.savepoints[self.savepoints.index(savepoint) + 1:]
+        del self.savepoints[self._position(savepoint) + 1:]
 
 
 def dormant_of(wrapper: Any) -> Optional[Dormant]:

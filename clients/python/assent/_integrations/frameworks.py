@@ -1,14 +1,24 @@
 """Finds the framework that manages a connection. A framework is imported only if the application
 has imported it."""
+import functools
 import sys
-from typing import Any
+from typing import Any, Callable
 
 from .._drivers.base import Driver
 from .._drivers.detection import driver_of
 from .._transaction.unit import Unit
 
 
+@functools.cache
+def _django_claim() -> Callable[[Unit, str, Any], bool]:
+    from .django_scope import claim
+    return claim
+
+
 class _Frameworks:
+    def claim(self, unit: Unit, resource: str, given: Any) -> bool:
+        return "django.db" in sys.modules and _django_claim()(unit, resource, given)
+
     def postpone(self, unit: Unit, resource: str, given: Any, may_enlist: bool) -> bool:
         if not (may_enlist and unit.shared.io.blocks and "django.db" in sys.modules):
             return False

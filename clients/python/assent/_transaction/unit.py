@@ -16,7 +16,7 @@ from .._branch.own_branch import OwnBranch, State, each, prepare_all
 from .._branch.patching import restore_wrappers
 from .._drivers.base import Driver
 from .._drivers.database_errors import Diagnosis, is_database_error
-from .._drivers.detection import driver_of
+from .._drivers.detection import behind_proxies, driver_of
 from .._drivers.local import Ends
 from .._generated.database_errors import Condition
 from .._transport.agents import AgentFailed, explain
@@ -47,6 +47,9 @@ class Binding(Protocol):
 
 class Frameworks(Protocol):
     """Recognizes the connections that a framework manages."""
+
+    def claim(self, unit: "Unit", resource: str, given: Any) -> bool:
+        """Whether an integration has taken `given`, and will call Unit.use at its first use."""
 
     def postpone(self, unit: "Unit", resource: str, given: Any, may_enlist: bool) -> bool:
         """Whether a framework will open the connection, and enlist it, at its first use."""
@@ -86,6 +89,8 @@ class Unit(scope.Scope):
         self.exported = False  # Its context may have reached another service.
         self.locking = False  # It has requested a named lock.
         self.bindings: List[Binding] = []
+        # Called when the unit and its block have both ended. Their exceptions propagate.
+        self.exits: List[Callable[[], None]] = []
         self.callbacks: List[Callable[[], Any]] = []
         self.operations: Set[object] = set()  # Those that have not returned.
         self.agent_work = AgentWork(self)
@@ -105,6 +110,18 @@ class Unit(scope.Scope):
     def isolation(self) -> Optional[str]:
         """None in a join, which is not told the level."""
         return self._options.isolation
+
+    @property
+    def keyed(self) -> bool:
+        return bool(self._options.client_key)
+
+    @property
+    def failed(self) -> bool:
+        return self._doom is not None
+
+    @property
+    def in_block(self) -> bool:
+        return self._in_block
 
     @property
     def abandoned(self) -> bool:
@@ -207,8 +224,9 @@ class Unit(scope.Scope):
         postponed = False
         for resource, connection in self._options.connections.items():
             needed_for_key = bool(self._options.client_key) and not self.own
-            if not needed_for_key and self.frameworks.postpone(self, resource, connection,
-                                                               may_enlist):
+            if self.frameworks.claim(self, resource, connection) or (
+                    not needed_for_key and
+                    self.frameworks.postpone(self, resource, connection, may_enlist)):
                 postponed = True
             else:
                 await self._take(resource, connection, lazily=True)
@@ -250,7 +268,8 @@ class Unit(scope.Scope):
 
     async def enlist(self, resource: str, connection: Any, role: str = "") -> None:
         with self.working():
-            await self._activate(await self._take(resource, connection), role)
+            if not self.frameworks.claim(self, resource, connection):
+                await self._activate(await self._take(resource, connection), role)
 
     async def _begin_branch(self, own: OwnBranch, role: str = "") -> None:
         if not own.gid:
@@ -279,6 +298,7 @@ class Unit(scope.Scope):
 
     def discarded(self, connection: Any) -> bool:
         """Whether the branch on this driver connection has closed it."""
+        connection = behind_proxies(connection)
         return any(own.discarded for own in self.own if own.driver.connection is connection)
 
     def _check_process(self) -> None:
@@ -398,8 +418,12 @@ class Unit(scope.Scope):
         if not self._in_block:
             self.owner = self.public = None
             self._work.end()
-        if self.bindings or self.callbacks:
-            await self.shared.io.shielded(self._release())
+        try:
+            while self.exits and not self._in_block:
+                self.exits.pop()()
+        finally:
+            if self.bindings or self.callbacks:
+                await self.shared.io.shielded(self._release())
         self._raise_violation()
 
     async def _release(self) -> None:

@@ -1,7 +1,7 @@
 """Django integration: one transaction over the databases that have an ASSENT_RESOURCE.
 
-    DATABASES["default"]["ASSENT_RESOURCE"] = "orders"
-    DATABASES["stock"]["ASSENT_RESOURCE"] = "stock"
+    DATABASES["default"].update(ENGINE="assent.django.backends.postgresql", ASSENT_RESOURCE="shop")
+    DATABASES["stock"].update(ENGINE="assent.django.backends.mysql", ASSENT_RESOURCE="stock")
     MIDDLEWARE += ["assent.django.Middleware"]
 
     with assent.django.atomic():

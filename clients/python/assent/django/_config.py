@@ -1,16 +1,17 @@
 """Reads the settings ASSENT and DATABASES[alias]["ASSENT_RESOURCE"]."""
 import functools
 import inspect
-from typing import Any, Dict, Optional, Sequence, Union
+from typing import Any, Dict, Iterable, Optional, Sequence, Union
 
 from django.conf import settings
 from django.core.exceptions import ImproperlyConfigured
 from django.db import connections
 
+from .._integrations.django_backend import ScopeMixin
+from .._integrations.django_scope import RESOURCE
 from ..client import Client
 from ..errors import InvalidArgument
 
-RESOURCE = "ASSENT_RESOURCE"
 Aliases = Optional[Union[str, Sequence[str]]]
 
 
@@ -23,6 +24,30 @@ def client() -> Client:
         raise ImproperlyConfigured(f"ASSENT has the unknown key {name.upper()!r}: use "
                                    f"{', '.join(known).upper()}")
     return Client(**options)
+
+
+def is_test_mode() -> bool:
+    return client()._shared.test_mode
+
+
+def may_use_released_engines() -> bool:
+    """Decides without loading a backend, because a backend imports this package."""
+    return not settings.configured or not any(
+        one.get("ENGINE", "").startswith("assent.") for one in settings.DATABASES.values())
+
+
+def uses_scopes(wrappers: Iterable[Any]) -> bool:
+    """Whether these databases have Assent's backend, or need none because this is a test."""
+    if is_test_mode():
+        return True
+    found = {wrapper.alias: isinstance(wrapper, ScopeMixin) for wrapper in wrappers}
+    if len(set(found.values())) > 1:
+        plain = [alias for alias, has_backend in found.items() if not has_backend]
+        raise ImproperlyConfigured(
+            f"the database {plain[0]!r} has an {RESOURCE}, but unlike the others it has Django's "
+            "ENGINE: set it to 'assent.django.backends.postgresql' or "
+            "'assent.django.backends.mysql'")
+    return any(found.values())
 
 
 def resources() -> Dict[str, str]:

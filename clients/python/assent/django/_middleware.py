@@ -4,19 +4,23 @@ from contextlib import ExitStack
 from typing import Any, Callable, Optional
 
 from asgiref import sync
+from django.conf import settings
 from django.core.exceptions import BadRequest, RequestDataTooBig
 from django.http import HttpResponse
 from django.http.request import RawPostDataException
+from django.utils.module_loading import import_string
 
 from .._integrations import http
+from .._integrations.django_backend import block_observer
 from .._transaction import running
 from .._transport.io import finish
 from .._values import private
 from .._values.options import truncated
 from ..errors import Aborted
-from ..outcome import Abort, AbortCause
-from ._config import client, databases, resources
-from ._transactions import atomic, join
+from ._config import databases, is_test_mode, uses_scopes
+from ._requests import (BackendBlocks, ReleasedBlocks, SavepointBlocks, TestModeBlocks, ViewBlocks,
+                        fail)
+from ._transactions import join
 
 
 class _View:
@@ -25,26 +29,22 @@ class _View:
     def __init__(self) -> None:
         self.stack = ExitStack()
         self.unit: Any = running.unit()
-        self.rolled_back = False
+        self.blocks: Optional[ViewBlocks] = None
 
-    def watch(self, database: Any) -> None:
-        """The atomic block of ATOMIC_REQUESTS is a savepoint in each database. If Django rolls
-        one of them back, the other databases and services must follow."""
-        original = database.savepoint_rollback
+    def observe(self, database: Any) -> None:
+        if isinstance(self.blocks, BackendBlocks):
+            self.blocks.observe(database)
 
-        def roll_back(savepoint: str) -> None:
-            if not database.savepoint_ids:
-                self.fail(f"the view's changes to {database.alias!r} were rolled back")
-            original(savepoint)
+    def has_returned(self) -> None:
+        if self.blocks is not None:
+            self.blocks.view_has_returned()
 
-        database.savepoint_rollback = roll_back
-        self.stack.callback(vars(database).pop, "savepoint_rollback", None)
 
-    def fail(self, why: str) -> None:
-        self.rolled_back = True
-        failure = self.unit.database_failure(undone=True)
-        self.unit.fail(failure if failure is not None and failure.retryable else
-                       Aborted(why, abort=Abort(AbortCause.CLIENT_ROLLBACK, message=why)))
+def _has_last_process_view() -> bool:
+    classes = [import_string(path) for path in settings.MIDDLEWARE]
+    # A function may return any object.
+    last = [one for one in classes if hasattr(one, "process_view") or not isinstance(one, type)]
+    return bool(last) and isinstance(last[-1], type) and issubclass(last[-1], Middleware)
 
 
 class Middleware:
@@ -56,8 +56,8 @@ class Middleware:
 
     def __init__(self, get_response: Callable[[Any], Any]) -> None:
         self._get_response = get_response
-        resources()  # Both report wrong settings at startup.
-        client()
+        self._exact = _has_last_process_view()
+        uses_scopes(databases(None).values())  # It reports wrong settings at startup.
 
     def fails(self, status: int) -> bool:
         return http.is_error(status)
@@ -74,30 +74,43 @@ class Middleware:
 
     def _respond(self, request: Any) -> Any:
         view = request._assent_view = _View()
-        joined = view.unit is not None
         with view.stack:
-            response = self._get_response(request)
-            if view.rolled_back and not joined:
-                view.unit.public.rollback()  # As without Assent, the view's response is sent.
-        return response
+            view.stack.callback(block_observer.reset, block_observer.set(view.observe))
+            return self._get_response(request)
 
     def process_view(self, request: Any, function: Any, *_: Any) -> None:
         view = request._assent_view
         exempt = private.DJANGO_NON_ATOMIC.find(function, ())
-        atomic_databases = [one for one in databases(None).values()
-                            if one.settings_dict["ATOMIC_REQUESTS"] and one.alias not in exempt]
-        if atomic_databases and view.unit is None:
-            label = truncated(f"{request.method} {request.path}", 128)
-            block = atomic(label=label, isolation=self.isolation)
-            view.unit = view.stack.enter_context(block)._core
-        for database in atomic_databases:
-            view.watch(database)
+        found = databases(None)
+        atomic = {resource: one for resource, one in found.items()
+                  if one.settings_dict["ATOMIC_REQUESTS"] and one.alias not in exempt}
+        if not atomic:
+            return
+        options = {"label": truncated(f"{request.method} {request.path}", 128),
+                   "isolation": self.isolation}
+        arguments = view.stack, list(atomic.values())[::-1], self._exact, options
+        scoped = uses_scopes(found.values())
+        if view.unit is not None:
+            for resource, database in atomic.items() if scoped else ():
+                view.unit.public.enlist(resource, database)
+            view.blocks = SavepointBlocks(*arguments)
+            view.blocks.unit = view.unit
+        elif is_test_mode():
+            view.blocks = TestModeBlocks(*arguments)
+        else:
+            view.blocks = (BackendBlocks if scoped else ReleasedBlocks)(*arguments)
+        view.blocks.watch()
+
+    def process_template_response(self, request: Any, response: Any) -> Any:
+        request._assent_view.has_returned()
+        return response
 
     def process_exception(self, request: Any, error: Exception) -> Any:
         view = request._assent_view
+        view.has_returned()
         if view.unit is None:
             return None
-        view.fail(f"{type(error).__name__}: {error}")
+        fail(view.unit, f"{type(error).__name__}: {error}")
         # A database is enlisted inside the view, but that failure is the middleware's.
         if ("HTTP_ASSENT_TRANSACTION" in request.META and isinstance(error, Aborted) and
                 any(own.resource == error.resource and not own.guard.started

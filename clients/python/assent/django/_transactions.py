@@ -1,82 +1,135 @@
 """Transactions and joins over Django's connections."""
 import functools
+import importlib
 import inspect
-from contextlib import contextmanager
+from contextlib import ExitStack, contextmanager
 from typing import Any, Callable, Dict, Iterator, List, TypeVar, overload
 
-from django.db.backends.utils import CursorWrapper
+from django.db import IntegrityError
 
-from .._branch import threads
-from .._branch.guard import guard_of, late_work
-from .._branch.patching import returns_coroutine, wrap_method
-from .._drivers.screening import may_write
-from .._integrations import django_binding, django_exposure
-from .._integrations.django_dormant import dormant_of
+from .._branch.patching import returns_coroutine
+from .._integrations.django_errors import also, as_django_error, django_cause
+from .._integrations.django_member import aborted
+from .._integrations.django_scope import enter_atomic, scope_of
 from .._transaction import running
+from .._transaction.unit import Unit
 from .._values import private
 from ..client import Transaction
 from ..context import Carrier
-from ..errors import InvalidArgument
-from ._config import RESOURCE, Aliases, client, databases, resources
+from ..errors import Aborted, InvalidArgument, OutcomeUnknown
+from ._config import Aliases, client, databases, may_use_released_engines, resources, uses_scopes
 
 T = TypeVar("T")
 Function = TypeVar("Function", bound=Callable[..., Any])
 
 
-def _refuse_escape(original: Any, cursor: Any, sql: Any, *args: Any, **kwargs: Any) -> Any:
-    unit, database = running.unit() or running.starter(), cursor.db
-    django_binding.note_refusal(database)  # callproc() bypasses Django's execute wrappers.
-    resource = database.settings_dict.get(RESOURCE, "")
-    if (unit is None or resource is None or guard_of(database.connection) is not None or
-            not may_write(str(sql), database.vendor == "postgresql")):
-        return original(cursor, sql, *args, **kwargs)
-    if unit.sealed:
-        raise late_work(database.alias)
-    remedy = ("use assent.django.atomic() or assent.django.Middleware, include the alias in "
-              "`using`, and write from the thread that began the transaction" if resource else
-              f"set its {RESOURCE}, to None if it is to commit independently")
-    raise unit.refuse(f"a write to the database {database.alias!r} would not be part of the "
-                      f"transaction: {remedy}")
+@functools.cache
+def _guard_released_engines() -> None:
+    importlib.import_module(".._integrations.django_escapes", __package__)
 
 
-threads.install_hooks()
-django_exposure.install_hooks()
-for _name in ("execute", "executemany", "callproc"):
-    wrap_method(CursorWrapper, _name, _refuse_escape)
+if may_use_released_engines():
+    _guard_released_engines()  # Before a connection is opened.
+
+
+@contextmanager
+def django_errors() -> Iterator[None]:
+    try:
+        yield
+    except Aborted as error:
+        wrappers = databases(None).values()
+        converted = as_django_error(error, wrappers)
+        if not uses_scopes(wrappers):  # Programs on Django's own backends catch Aborted.
+            violated = isinstance(converted, IntegrityError)
+            converted = also(error, IntegrityError) if violated else error
+        if converted is error:
+            raise
+        raise converted.with_traceback(error.__traceback__) from converted.__cause__
+    except OutcomeUnknown as error:
+        wrappers = databases(None).values()
+        lost = None if error.gtrid or not uses_scopes(wrappers) else django_cause(error, wrappers)
+        if lost is None:
+            raise
+        raise lost from lost.__cause__  # As without Assent: no coordinator knows more.
+
+
+def end_if_marked(tx: Transaction) -> None:
+    """Rolls back without an exception where an atomic block would."""
+    scope = scope_of(tx._core)
+    if scope is not None and scope.rolls_back_quietly():
+        tx.rollback()
 
 
 def _idle_databases(using: Aliases) -> Dict[str, Any]:
     found = databases(using)
+    if uses_scopes(found.values()):
+        return found
+    _guard_released_engines()
     for database in found.values():
         if database.in_atomic_block:
             raise InvalidArgument(
                 f"the database {database.alias!r} is already in an atomic block: make the Assent "
                 "transaction the outermost one. With ATOMIC_REQUESTS, install "
-                "assent.django.Middleware, or decorate the view with assent.django.atomic")
+                "assent.django.Middleware, or decorate the view with assent.django.atomic. In a "
+                "TestCase, set ASSENT['TEST_MODE']")
     return found
+
+
+def _transaction_options(using: Aliases, options: Dict[str, Any]) -> Dict[str, Any]:
+    found = _idle_databases(using)
+    return {"local_first": uses_scopes(found.values()) or None, **options, "connections": found}
 
 
 @contextmanager
 def _block(using: Aliases, options: Dict[str, Any]) -> Iterator[Transaction]:
     unit = running.unit()
     if unit is None or unit.sealed:
-        with client().transaction(connections=_idle_databases(using), **options) as tx:
+        with django_errors(), client().transaction(**_transaction_options(using, options)) as tx:
             yield tx
+            end_if_marked(tx)
         return
-    # A savepoint can't undo the work of other services, so a failure here aborts everything.
     with unit.working():
         satisfied = {"isolation"} if options.get("isolation") in (None, unit.isolation) else set()
-        for name in options.keys() - {"label"} - satisfied:
+        for name in options.keys() - {"label", "local_first"} - satisfied:
             raise InvalidArgument(f"{name} can't be applied inside another Assent transaction: "
                                   "pass it to the outermost one")
         if not isinstance(unit.public, Transaction):
             raise InvalidArgument("Django can't take part in a transaction of AsyncClient: use "
                                   "assent.django.Middleware, also under ASGI")
-        missing = [one.alias for one in databases(using).values()
-                   if not (dormant_of(one) or guard_of(one.connection))]
+        found = databases(using)
+    with (_savepoints if uses_scopes(found.values()) else _inner_block)(unit, found):
+        yield unit.public
+
+
+@contextmanager
+def _savepoints(unit: Unit, found: Dict[str, Any]) -> Iterator[None]:
+    """Savepoints can't undo the work of other services or agents, so after that a rollback aborts
+    everything."""
+    undone = True
+    try:
+        with ExitStack() as stack:
+            for resource, database in found.items():
+                unit.public.enlist(resource, database)
+            entered = [one for one in found.values() if enter_atomic(stack, one)]
+            yield
+            undone = any(one.needs_rollback for one in entered)
+            for database in entered if undone else ():
+                database.set_rollback(True)
+    finally:
+        if undone and (unit.exported or not unit.agent_work.empty):
+            unit.fail(aborted("an inner block was rolled back, but a savepoint can't undo the work "
+                              "of another service or of an agent"))
+
+
+@contextmanager
+def _inner_block(unit: Unit, found: Dict[str, Any]) -> Iterator[None]:
+    """With Django's own backends, any failure aborts everything."""
+    from .._integrations.django_binding import is_enlisted
+    with unit.working():
+        missing = [one.alias for one in found.values() if not is_enlisted(one)]
         for resource, database in _idle_databases(missing).items():
             unit.public.enlist(resource, database)
-        yield unit.public
+        yield
 
 
 class Atomic:
@@ -117,7 +170,7 @@ def atomic(using: Function) -> Function: ...
 
 def atomic(using: Any = None, **options: Any) -> Any:
     """Like django.db.transaction.atomic, for several databases. Inside another Assent transaction
-    it becomes part of that one.
+    it becomes part of that one. With Assent's backend it is local first.
 
     using: aliases; by default, all that have an ASSENT_RESOURCE.
     options: those of Client.transaction."""
@@ -134,7 +187,14 @@ def run(work: Callable[[Transaction], T], *, using: Aliases = None, retry_for: f
     if unit is not None and not unit.sealed:
         with _block(using, options) as tx:
             return work(tx)
-    return client().run(work, connections=_idle_databases(using), retry_for=retry_for, **options)
+
+    def attempt(tx: Transaction) -> T:
+        result = work(tx)
+        end_if_marked(tx)
+        return result
+
+    with django_errors():
+        return client().run(attempt, retry_for=retry_for, **_transaction_options(using, options))
 
 
 def join(carrier: Carrier, *, using: Aliases = None, **options: Any) -> Transaction:

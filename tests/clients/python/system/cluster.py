@@ -103,6 +103,14 @@ class Cluster:
         """For programs that make an assent.Client without arguments."""
         return {"ASSENT_COORDINATORS": self.coordinators, "ASSENT_AGENTS": self.agents}
 
+    def child_environment(self) -> Dict[str, str]:
+        """For a test process in which shared() returns these servers."""
+        inherited = dict(os.environ)
+        inherited.pop("ASSENT_TEST_RESULTS", None)
+        return {**inherited, "ASSENT_TEST_PARENT": "1", "POSTGRESQL_URL": self.postgresql,
+                "MARIADB_URL": f"mysql://127.0.0.1:{self._mysql_port}/bank",
+                "COORDINATORS": self.coordinators, "MARIADB_AGENT": self.agents}
+
     def connect_postgresql(self) -> Any:
         return psycopg2.connect(self.postgresql)
 
@@ -201,7 +209,8 @@ class Cluster:
 
 
 class MysqlCluster(Cluster):
-    """The servers of tests/clients/with-mysql. Tests can't stop or restart them."""
+    """The servers of tests/clients/with-mysql, or those of the parent process. Tests can't stop or
+    restart them."""
 
     def __init__(self) -> None:
         self.postgresql = os.environ["POSTGRESQL_URL"]
@@ -213,7 +222,7 @@ class MysqlCluster(Cluster):
 @functools.lru_cache(maxsize=None)
 def shared() -> Cluster:
     """One for all tests of a run."""
-    if "ASSENT_TEST_MYSQL" in os.environ:
+    if "ASSENT_TEST_MYSQL" in os.environ or "ASSENT_TEST_PARENT" in os.environ:
         return MysqlCluster()
     cluster = Cluster()
     atexit.register(cluster.stop)

@@ -44,7 +44,7 @@ def setUpModule() -> None:
                 "PATIENCE": PATIENCE},
         MIDDLEWARE=[], ROOT_URLCONF=__name__, ALLOWED_HOSTS=["*"],
         SECRET_KEY="test")
-    exec(sample("MIDDLEWARE"), {}, settings)
+    exec(sample('["ASSENT_RESOURCE"]', "django"), {}, settings)
     django.conf.settings.configure(**settings)
     django.setup()
     Entry = type("Entry", (models.Model,), {
@@ -188,7 +188,7 @@ class Transactions(EntriesTest):
 
     def test_manual(self) -> None:
         printed = mock.Mock()
-        exec(sample("django.atomic"), {"Order": Entry, "Stock": Entry, "print": printed})
+        exec(sample("django.atomic", "django"), {"Order": Entry, "Stock": Entry, "print": printed})
         printed.assert_called_once()
         self.assert_kept("django", "django")
 
@@ -213,6 +213,40 @@ class Transactions(EntriesTest):
         add("later")
         hook.assert_not_called()
         self.assert_kept("later", "later")
+
+    def test_violation_at_commit_is_also_an_integrity_error(self) -> None:
+        execute(self.pg, "CREATE TABLE late (n int UNIQUE DEFERRABLE INITIALLY DEFERRED)")
+        self.addCleanup(execute, self.pg, "DROP TABLE late")
+        with self.assertRaises(IntegrityError) as raised, assent.django.atomic():
+            execute(connections["default"], "INSERT INTO late VALUES (1), (1)")
+        self.assertIsInstance(raised.exception, assent.Aborted)
+
+    def test_unknown_savepoint_is_a_database_error(self) -> None:
+        with self.assertRaises(DatabaseError), assent.django.atomic():
+            transaction.savepoint_rollback("unknown", "stock")
+
+    def test_connection_behind_the_proxy_of_a_tracing_library(self) -> None:
+        class Proxy:
+            def __init__(self, wrapped: Any) -> None:
+                self.__wrapped__ = wrapped
+
+            def __getattr__(self, name: str) -> Any:
+                return getattr(self.__wrapped__, name)
+
+        stock = connections["stock"]
+        stock.ensure_connection()
+        stock.connection = Proxy(stock.connection)
+        self.addCleanup(stock.close)
+        assent.django.atomic(add)("a")
+        self.assert_kept("a", "a")
+
+    def test_local_first(self) -> None:
+        for value, aliases in (("a", ["default"]), ("b", ["stock"]), ("c", ALIASES),
+                               ("d", ALIASES[::-1])):
+            with assent.django.atomic(local_first=True) as tx:
+                add(value, aliases)
+            self.assertEqual(bool(tx.gtrid), len(aliases) > 1)
+        self.assert_kept("a c d", "b c d")
 
     def test_writes_do_not_escape(self) -> None:
         def in_pool(*arguments: Any) -> None:

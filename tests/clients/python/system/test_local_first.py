@@ -1,15 +1,17 @@
 """Local-first transactions without a framework: on connections that are passed in, and on those
 that an integration adds with Unit.use."""
 import asyncio
+import functools
 from contextlib import closing, suppress
 from dataclasses import replace
 from typing import Any, Callable, Iterator, List, Tuple
+from unittest import mock
 from urllib.parse import urlparse
 
 import assent
 from assent._transport.io import finish
 from connect import PATIENCE, async_client
-from entries import EntriesTest, execute, insert, require
+from entries import EntriesTest, execute, insert, require, sample
 from outage import stopped_server
 from wiretap import Wiretap, cut
 
@@ -139,6 +141,16 @@ class Promotion(LocalTest):
                         raise ZeroDivisionError
                 self.assertTrue(tx.gtrid)
             self.assert_kept("a b", "a b")
+
+    def test_manual(self) -> None:
+        client = functools.partial(assent.Client, self.cluster.coordinators,
+                                   agents=self.cluster.agents, patience=PATIENCE)
+        names = {"assent": mock.Mock(Client=client), "pg": self.postgresql(), "in_other_bank": True,
+                 "my": self.enterContext(closing(self.cluster.connect_mariadb()))}
+        before = self.cluster.balances()
+        exec(sample("local_first=True"), names)
+        names["client"].close()
+        self.assertEqual(self.cluster.balances(), [before[0] - 50, before[1] + 50])
 
     def test_inside_a_savepoint_that_is_rolled_back(self) -> None:
         for add, pg, my in self.variants():

@@ -1,0 +1,115 @@
+"""The methods of a Django database backend that differ inside a scope. Outside one, the backend is
+Django's own."""
+from contextvars import ContextVar
+from typing import TYPE_CHECKING, Any, Callable, Optional
+
+from .django_member import Membership
+
+if TYPE_CHECKING:
+    from django.db.backends.base.base import BaseDatabaseWrapper as _Base
+else:
+    _Base = object
+
+# Called with the database when an outermost atomic block begins. It may add it to a scope.
+block_observer: ContextVar[Optional[Callable[[Any], None]]] = ContextVar("assent_block_observer",
+                                                                         default=None)
+
+
+class ScopeMixin(_Base):  # type: ignore[misc]
+    membership: Optional[Membership] = None
+    driver_connection: Any = None
+
+    @property
+    def connection(self) -> Any:
+        """Every use of the database reads it, so it begins the member's transaction."""
+        if self.membership is not None and self.membership.member is None:
+            self.membership.check()
+        return self.driver_connection
+
+    @connection.setter
+    def connection(self, value: Any) -> None:
+        self.driver_connection = value
+        # This is all that an atomic block does at its end if the database was closed in it.
+        if value is None and self.membership is not None and not self.in_atomic_block:
+            self.membership.rolled_back = True
+            self.membership.on_block_end()
+
+    def validate_no_broken_transaction(self) -> None:
+        """Django's cursors call it before each statement."""
+        super().validate_no_broken_transaction()
+        if self.membership is not None:
+            self.membership.check()
+
+    def get_autocommit(self) -> bool:
+        return self.membership is None and bool(super().get_autocommit())
+
+    def set_autocommit(self, autocommit: bool,
+                       force_begin_transaction_with_broken_autocommit: bool = False) -> None:
+        by_atomic = force_begin_transaction_with_broken_autocommit  # Only it sets the argument.
+        if by_atomic and self.membership is None and (observer := block_observer.get()):
+            observer(self)
+        if self.membership is None:
+            super().set_autocommit(autocommit, by_atomic)
+            return
+        self.validate_no_atomic_block()
+        self.autocommit = autocommit
+        if autocommit:
+            self.membership.on_block_end()
+
+    def commit(self) -> None:
+        if self.membership is None:
+            super().commit()
+        else:  # The scope commits when its outermost block ends.
+            self.validate_no_atomic_block()
+
+    def rollback(self) -> None:
+        if self.membership is None:
+            super().rollback()
+        else:
+            self.validate_no_atomic_block()
+            self.membership.rolled_back = True
+
+    def set_rollback(self, rollback: bool) -> None:
+        super().set_rollback(rollback)
+        if self.membership is not None:
+            self.membership.rollback_requested = rollback
+
+    def close(self) -> None:
+        if self.membership is None:
+            super().close()
+        else:
+            self.validate_thread_sharing()
+            self.membership.close(super().close)
+
+    def close_if_health_check_failed(self) -> None:
+        if self.membership is None:  # Otherwise the first use does it.
+            super().close_if_health_check_failed()
+
+    def _unused(self) -> Optional[Membership]:
+        """The membership, if its savepoints can wait for the first use."""
+        membership = self.membership
+        return membership if membership is not None and membership.dormant else None
+
+    def _lost(self) -> bool:
+        """Inner blocks can then end without an error, which the end of the scope reports."""
+        return self.membership is not None and self.membership.lost
+
+    def _savepoint(self, sid: str) -> None:
+        if unused := self._unused():
+            unused.savepoints.append(sid)
+        else:
+            super()._savepoint(sid)
+
+    def _savepoint_commit(self, sid: str) -> None:
+        if (unused := self._unused()) and sid in unused.savepoints:
+            del unused.savepoints[unused.savepoints.index(sid):]
+        elif not self._lost():
+            super()._savepoint_commit(sid)
+
+    def _savepoint_rollback(self, sid: str) -> None:
+        if (unused := self._unused()) and sid in unused.savepoints:
+            del unused.savepoints[unused.savepoints.index(sid) + 1:]
+        elif not self._lost():
+            super()._savepoint_rollback(sid)
+        if self.membership is not None and not self.needs_rollback:
+            self.membership.rollback_requested = False

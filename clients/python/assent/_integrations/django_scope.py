@@ -1,0 +1,222 @@
+"""Django's databases in one transaction or join, through Assent's backend or in test mode."""
+import functools
+import threading
+from abc import ABC, abstractmethod
+from contextlib import ExitStack, suppress
+from typing import Any, Callable, Dict, List, Optional, Tuple
+
+from django.conf import settings
+from django.db import DEFAULT_DB_ALIAS, connection, connections, transaction
+from django.db.backends.base.base import BaseDatabaseWrapper
+
+from .._drivers.screening import may_write
+from .._transaction.join import JoinCore
+from .._transaction.unit import Unit
+from .._transport.io import BACKGROUND_THREAD
+from ..errors import InvalidArgument
+from .django_backend import ScopeMixin
+from .django_member import Membership, aborted
+
+RESOURCE = "ASSENT_RESOURCE"
+
+
+def run_hook(hook: Callable[[], Any]) -> None:
+    try:
+        hook()
+    finally:
+        if threading.current_thread().name == BACKGROUND_THREAD:
+            connections.close_all()
+
+
+def enter_atomic(stack: ExitStack, wrapper: Any) -> bool:
+    """False if the running test does not declare the database, and so can't use it."""
+    try:
+        stack.enter_context(transaction.atomic(wrapper.alias))
+    except AssertionError:
+        return False
+    return True
+
+
+class Scope(ABC):
+    """It adds itself to the unit's bindings."""
+
+    def __init__(self, unit: Unit, guard_writes: bool) -> None:
+        """`guard_writes`: refuses writes to the databases that take no part."""
+        self.unit = unit
+        self.wrappers: List[Any] = []
+        self._hooks: List[Tuple[Any, List[Any]]] = []  # Each database with its run_on_commit.
+        self._guarded = [
+            connections[alias] for alias, database in settings.DATABASES.items()
+            if guard_writes and (resource := database.get(RESOURCE, "")) is not None and
+            not unit.has_connection(resource)]
+        for wrapper in self._guarded:
+            wrapper.execute_wrappers.insert(0, self._refuse_write)
+        unit.bindings.append(self)
+        unit.exits.append(self._exit)
+
+    @abstractmethod
+    def add(self, resource: str, wrapper: Any) -> None:
+        """The database is in an atomic block until the unit ends."""
+
+    @abstractmethod
+    def rolls_back_quietly(self) -> bool:
+        """Whether a database is marked for rollback, and Django would not raise an exception."""
+
+    @abstractmethod
+    def _detach(self) -> None: ...
+
+    def _refuse_write(self, execute: Any, sql: Any, params: Any, many: bool, context: Any) -> Any:
+        wrapper = context["connection"]
+        if wrapper not in self.wrappers and may_write(str(sql), wrapper.vendor == "postgresql"):
+            remedy = ("include it in `using`" if wrapper.settings_dict.get(RESOURCE) else
+                      f"set its {RESOURCE}, to None if it is to commit independently")
+            raise self.unit.refuse(f"a write to the database {wrapper.alias!r} would not be part "
+                                   f"of the transaction: {remedy}")
+        return execute(sql, params, many, context)
+
+    def _check(self, wrapper: Any, failed: bool, depth: int) -> None:
+        if self.unit.in_block:
+            raise InvalidArgument("commit() was called inside the block: leave the block instead")
+        if failed:
+            raise aborted(f"Django's database {wrapper.alias!r} is marked for rollback, by "
+                          "set_rollback(True) or by a caught exception")
+        if len(wrapper.savepoint_ids) > depth:
+            raise aborted(f"Django's database {wrapper.alias!r} is still inside an inner atomic "
+                          "block")
+
+    def _take_hooks(self, wrapper: Any) -> None:
+        hooks, wrapper.run_on_commit = wrapper.run_on_commit, []
+        if isinstance(self.unit, JoinCore):  # Its outcome comes later.
+            self.unit.callbacks += [functools.partial(run_hook, entry[1]) for entry in hooks]
+        elif hooks:
+            self._hooks.append((wrapper, hooks))
+
+    async def release(self, kept: bool) -> None:
+        pass
+
+    def _exit(self) -> None:
+        for wrapper in self._guarded:
+            with suppress(ValueError):
+                wrapper.execute_wrappers.remove(self._refuse_write)
+        self._detach()
+        for wrapper, hooks in self._hooks if self.unit.kept else ():
+            wrapper.run_on_commit = hooks
+            wrapper.run_and_clear_commit_hooks()
+
+    @abstractmethod
+    async def flush(self) -> None: ...
+
+
+class BackendScope(Scope):
+    def __init__(self, unit: Unit, guard_writes: bool = True) -> None:
+        super().__init__(unit, guard_writes)
+        self._memberships: List[Membership] = []
+
+    def attach(self, resource: str, wrapper: Any) -> Membership:
+        """For a database whose outermost atomic block is about to begin."""
+        if wrapper.in_atomic_block:
+            raise InvalidArgument(
+                f"the database {wrapper.alias!r} is already in an atomic block: make the Assent "
+                "transaction the outermost one. With ATOMIC_REQUESTS, install "
+                "assent.django.Middleware. In a TestCase, set ASSENT['TEST_MODE']")
+        connected = wrapper.driver_connection is not None
+        if not (wrapper.autocommit if connected else wrapper.settings_dict["AUTOCOMMIT"]):
+            raise InvalidArgument(f"the database {wrapper.alias!r} is not in autocommit mode: end "
+                                  "its transaction, and turn autocommit on")
+        wrapper.closed_in_transaction = wrapper.needs_rollback = False
+        membership = Membership(self.unit, resource, wrapper)
+        membership.attach()
+        self._memberships.append(membership)
+        self.wrappers.append(wrapper)
+        return membership
+
+    def add(self, resource: str, wrapper: Any) -> None:
+        self.attach(resource, wrapper)
+        # The state of an outermost block. Its __exit__ could not end it inside another block.
+        wrapper.autocommit, wrapper.in_atomic_block, wrapper.commit_on_exit = False, True, True
+        wrapper.atomic_blocks = [transaction.atomic(wrapper.alias)]
+
+    def rolls_back_quietly(self) -> bool:
+        failed = [one for one in self._memberships if one.failed]
+        if any(one.rollback_requested for one in failed):
+            return True
+        # After a caught error, the application expects the loss of only that database's work.
+        return bool(failed) and self.unit.local and not self.unit.failed and all(
+            one.failed or one.dormant for one in self._memberships)
+
+    async def flush(self) -> None:
+        for one in self._memberships:
+            self._check(one.wrapper, one.failed, 0)
+            if one.member is None and not one.dormant:
+                one.check()
+        if self.unit.keyed and not self.unit.own and self._memberships:
+            self._memberships[0].check()  # The key is logged only with a prepared branch.
+        for wrapper in self._in_order_of_hooks():
+            self._take_hooks(wrapper)
+
+    def _in_order_of_hooks(self) -> List[Any]:
+        """As with ATOMIC_REQUESTS."""
+        aliases = {alias: position for position, alias in enumerate(settings.DATABASES)}
+        return sorted((one for one in self.wrappers if one.run_on_commit),
+                      key=lambda one: aliases.get(one.alias, len(aliases)))
+
+    def _detach(self) -> None:
+        for one in self._memberships:
+            wrapper = one.wrapper
+            wrapper.in_atomic_block = False
+            wrapper.atomic_blocks, wrapper.savepoint_ids, wrapper.run_on_commit = [], [], []
+            one.detach()
+
+
+def _nesting(wrapper: Any) -> int:
+    return int(wrapper.in_atomic_block) + len(wrapper.savepoint_ids)
+
+
+class TestScope(Scope):
+    """Django's own atomic blocks, on any backend. Inside a TestCase they are savepoints."""
+
+    def __init__(self, unit: Unit, guard_writes: bool = True) -> None:
+        super().__init__(unit, guard_writes)
+        self._blocks = ExitStack()
+        self._depths: Dict[Any, int] = {}
+        self._nesting = {wrapper.alias: _nesting(wrapper) for wrapper in connections.all()}
+
+    def add(self, resource: str, wrapper: Any) -> None:
+        if _nesting(wrapper) > self._nesting[wrapper.alias]:
+            self.wrappers.append(wrapper)  # It is in a block that will end first, such as a view's.
+        elif enter_atomic(self._blocks, wrapper):
+            self.wrappers.append(wrapper)
+            self._depths[wrapper] = len(wrapper.savepoint_ids)
+
+    def rolls_back_quietly(self) -> bool:
+        return not self.unit.failed and any(wrapper.needs_rollback for wrapper in self.wrappers)
+
+    async def flush(self) -> None:
+        for wrapper, depth in self._depths.items():
+            self._check(wrapper, wrapper.needs_rollback, depth)
+        for wrapper, depth in self._depths.items():
+            if depth == 0:  # Otherwise the hooks belong to an outer block.
+                self._take_hooks(wrapper)
+        self._blocks.close()
+
+    def _detach(self) -> None:
+        error = aborted("the transaction was rolled back")
+        self._blocks.__exit__(type(error), error, None)
+
+
+def scope_of(unit: Unit) -> Optional[Scope]:
+    return next((one for one in unit.bindings if isinstance(one, Scope)), None)
+
+
+def claim(unit: Unit, resource: str, given: Any) -> bool:
+    """Adds a database to the unit's scope, if it has Assent's backend or this is a test."""
+    wrapper = connections[DEFAULT_DB_ALIAS] if given is connection else given
+    if not isinstance(wrapper, BaseDatabaseWrapper if unit.shared.test_mode else ScopeMixin):
+        return False
+    if not unit.shared.io.blocks:
+        raise InvalidArgument("Django can't take part in a transaction of AsyncClient: use "
+                              "assent.django.atomic in a function that sync_to_async calls")
+    scope = scope_of(unit) or (TestScope if unit.shared.test_mode else BackendScope)(unit)
+    if wrapper not in scope.wrappers:
+        scope.add(resource, wrapper)
+    return True

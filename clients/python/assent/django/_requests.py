@@ -1,0 +1,221 @@
+"""Makes the atomic blocks of ATOMIC_REQUESTS one transaction, which begins and ends with the view.
+Templates, error handlers and other middleware run outside it, as they do without Assent.
+
+Django has no hook around the view alone. Its blocks are therefore recognized as they begin, after
+process_view: one for each database, with that of the last database outermost."""
+import functools
+import sys
+from abc import abstractmethod
+from contextlib import ExitStack
+from typing import Any, Callable, Dict, List, Optional
+
+from .._integrations.django_backend import block_observer
+from .._integrations.django_member import aborted
+from .._integrations.django_scope import RESOURCE, BackendScope, TestScope
+from .._transaction.unit import Unit
+from ._config import client
+from ._transactions import atomic, django_errors, end_if_marked
+
+
+def _wrap(stack: ExitStack, database: Any, method: str, around: Callable[..., Any]) -> None:
+    """Replaces a public method of one database object until the stack closes."""
+    setattr(database, method, functools.partial(around, getattr(database, method)))
+    stack.callback(vars(database).pop, method, None)
+
+
+class ViewBlocks:
+    """The blocks of one request. `databases`: outermost first. `exact`: no middleware can begin a
+    block before the view does. Otherwise later blocks are treated like the view's."""
+
+    def __init__(self, stack: ExitStack, databases: List[Any], exact: bool,
+                 options: Dict[str, Any]) -> None:
+        self._stack = stack
+        self._databases = databases
+        self._exact = exact
+        self._options = options
+        self._expected = True
+        self._outer_error = sys.exc_info()[1]
+
+    def watch(self) -> None:
+        """Called before the view."""
+
+    def view_has_returned(self) -> None:
+        self._expected = False
+
+    def _error(self) -> Optional[BaseException]:
+        """The exception that is leaving the running block."""
+        error = sys.exc_info()[1]
+        return None if error is self._outer_error else error
+
+
+class BackendBlocks(ViewBlocks):
+    """With Assent's backend, the blocks are the members of a scope."""
+
+    _scope: Optional[BackendScope] = None
+
+    def observe(self, database: Any) -> None:
+        """An outermost block begins."""
+        scope = self._scope
+        if scope is None and self._expected and database is self._databases[0]:
+            self._begin(database)
+        elif scope is not None and not scope.unit.own:
+            if scope.wrappers + [database] == self._databases[:len(scope.wrappers) + 1]:
+                scope.attach(database.settings_dict[RESOURCE], database)
+
+    def _begin(self, database: Any) -> None:
+        self._expected &= not self._exact
+        self._outer_error = sys.exc_info()[1]
+        with django_errors():
+            tx = client().transaction(local_first=True, **self._options).__enter__()
+        self._scope = BackendScope(tx._core, guard_writes=False)
+        try:
+            membership = self._scope.attach(database.settings_dict[RESOURCE], database)
+        except BaseException as error:
+            self._scope = None
+            tx.__exit__(type(error), error, None)
+            raise
+        membership.on_block_end = functools.partial(self._end, tx, membership)
+
+    def _end(self, tx: Any, outermost: Any) -> None:
+        self._scope = None
+        error = self._error() if outermost.rolled_back else None
+        observing = block_observer.set(None)  # The commit hooks may begin blocks.
+        try:
+            with django_errors():
+                try:
+                    if error is None:
+                        end_if_marked(tx)
+                finally:
+                    tx.__exit__(None, error, None)
+        finally:
+            block_observer.reset(observing)
+
+
+class SavepointBlocks(ViewBlocks):
+    """Inside a transaction, such as a join, the blocks are savepoints. If Django rolls one of them
+    back, the other databases and services must follow."""
+
+    unit: Optional[Unit] = None
+    _rolled_back = False
+
+    def watch(self) -> None:
+        for database in filter(self._sets_savepoint, self._databases):
+            depth = len(database.savepoint_ids)
+            _wrap(self._stack, database, "savepoint_rollback",
+                  functools.partial(self._roll_back, database, depth))
+            if database is self._databases[0]:
+                _wrap(self._stack, database, "savepoint_commit",
+                      functools.partial(self._release, depth))
+
+    def _sets_savepoint(self, database: Any) -> bool:
+        return True
+
+    def _roll_back(self, database: Any, depth: int, original: Any, savepoint: str) -> None:
+        if len(database.savepoint_ids) != depth or not self._running():
+            original(savepoint)
+            return
+        self._note_rollback(database)
+        try:
+            original(savepoint)
+        except Exception:
+            if database is self._databases[0]:
+                self._block_has_ended()  # Django does not release the savepoint.
+            raise
+
+    def _running(self) -> bool:
+        return self._expected
+
+    def _note_rollback(self, database: Any) -> None:
+        self._rolled_back = True
+        if self.unit is not None:
+            fail(self.unit, f"the view's changes to {database.alias!r} were rolled back")
+
+    def _release(self, depth: int, original: Any, savepoint: str) -> None:
+        try:
+            original(savepoint)
+        finally:
+            if len(self._databases[0].savepoint_ids) == depth and self._running():
+                self._block_has_ended()
+
+    def _block_has_ended(self) -> None:
+        self._expected &= not self._exact
+
+
+class _SurroundedBlocks(SavepointBlocks):
+    """The request has a transaction of its own, which ends with the outermost block."""
+
+    def watch(self) -> None:
+        super().watch()
+        self._transaction = self._stack.enter_context(ExitStack())
+        _wrap(self._stack, self._databases[0], "set_autocommit", self._set_autocommit)
+
+    @abstractmethod
+    def _set_autocommit(self, original: Any, autocommit: bool, **by_atomic: bool) -> None: ...
+
+    def _running(self) -> bool:
+        return self.unit is not None
+
+    def _block_has_ended(self) -> None:
+        super()._block_has_ended()
+        unit, self.unit = self.unit, None
+        with self._transaction:
+            if unit is not None and (self._rolled_back or self._error() is not None):
+                unit.public.rollback()  # As without Assent, the view's response is sent.
+
+
+class ReleasedBlocks(_SurroundedBlocks):
+    """With Django's own backends, the transaction covers all databases that have a resource."""
+
+    def _set_autocommit(self, original: Any, autocommit: bool, **by_atomic: bool) -> None:
+        if not (any(by_atomic.values()) and self._expected and self.unit is None):
+            original(autocommit, **by_atomic)
+            return
+        self._rolled_back, self._outer_error = False, sys.exc_info()[1]
+        self.unit = self._transaction.enter_context(atomic(**self._options))._core
+        database = self._databases[0]
+        try:
+            database.savepoint_ids.append(database.savepoint())  # The block releases it at its end.
+        except BaseException:
+            self._block_has_ended()
+            raise
+
+
+class TestModeBlocks(_SurroundedBlocks):
+    """Django commits the blocks itself, and sends the same statements as without Assent."""
+
+    _in_outermost = False
+
+    def watch(self) -> None:
+        super().watch()
+        _wrap(self._stack, self._databases[0], "rollback", self._roll_back_outermost)
+        self._begin()
+
+    def _begin(self) -> None:
+        self._rolled_back = False
+        self.unit = self._transaction.enter_context(client().transaction(**self._options))._core
+        TestScope(self.unit, guard_writes=False)
+
+    def _sets_savepoint(self, database: Any) -> bool:
+        return bool(database.in_atomic_block)  # As in a TestCase.
+
+    def _roll_back_outermost(self, original: Any) -> None:
+        self._rolled_back = True
+        original()
+
+    def _set_autocommit(self, original: Any, autocommit: bool, **by_atomic: bool) -> None:
+        try:
+            if autocommit and self._running() and self._in_outermost:
+                self._block_has_ended()
+        finally:
+            original(autocommit, **by_atomic)
+            self._in_outermost = any(by_atomic.values())
+
+    def _block_has_ended(self) -> None:
+        super()._block_has_ended()
+        if self._expected:  # That block may have been a middleware's.
+            self._begin()
+
+
+def fail(unit: Unit, why: str) -> None:
+    failure = unit.database_failure(undone=True)
+    unit.fail(failure if failure is not None and failure.retryable else aborted(why))

@@ -1,0 +1,8 @@
+"""Django loads the backend from this module."""
+from django.db.backends.postgresql import base
+
+from .. import ScopeMixin
+
+
+class DatabaseWrapper(ScopeMixin, base.DatabaseWrapper):  # type: ignore[misc]
+    pass

@@ -1,0 +1,131 @@
+"""A team's own tests in test mode: no server, SQLite, and a test database on PostgreSQL.
+test_django_processes.py runs it."""
+import unittest
+from contextlib import suppress
+from typing import Any, List
+from unittest import mock
+
+import assent
+import assent.django
+import django_setup
+from django.db import IntegrityError, connections, transaction
+from django.http import HttpResponse
+from django.test import TestCase, TransactionTestCase, utils
+from django.urls import path
+from entries import sample
+
+ALIASES = ("default", "stock")
+settings: Any = {"DATABASES": {
+    "default": django_setup.database("postgresql", "assent.django.backends", ATOMIC_REQUESTS=True),
+    "stock": {"ENGINE": "django.db.backends.sqlite3", "NAME": ":memory:", "ATOMIC_REQUESTS": False,
+              "ASSENT_RESOURCE": "bank_my"}}}
+exec(sample("TEST_MODE", "django"), {}, settings)
+Entry = django_setup.configure(__name__, MIDDLEWARE=["assent.django.Middleware"], **settings)
+
+
+def setUpModule() -> None:
+    with unittest.TestCase().assertLogs("assent") as logs:
+        assent.django.client()
+    assert "not atomic" in logs.output[0]
+    global created
+    created = utils.setup_databases(0, False)
+    for alias in ALIASES:
+        with connections[alias].schema_editor() as editor:
+            editor.create_model(Entry)
+
+
+def tearDownModule() -> None:
+    utils.teardown_databases(created, 0)
+
+
+created: Any = None
+
+
+def add(value: str) -> None:
+    for alias in ALIASES:
+        Entry.objects.using(alias).create(v=value)
+
+
+def view(request: Any, value: str) -> Any:
+    if value == "count":
+        return HttpResponse(Entry.objects.count())
+    with assent.django.atomic():
+        add(value)
+    if value == "raise":
+        raise ZeroDivisionError
+    return HttpResponse(assent.headers()[assent.HEADER])
+
+
+urlpatterns = [path("<value>", view)]
+
+
+class Common:
+    databases = set(ALIASES)
+
+    def assert_kept(self: Any, *values: str) -> None:
+        for alias in ALIASES:
+            self.assertEqual([row.v for row in Entry.objects.using(alias).order_by("v")],
+                             list(values))
+
+    def tearDown(self) -> None:
+        for alias in ALIASES:  # Django flushes only the tables of installed applications.
+            Entry.objects.using(alias).all().delete()
+
+    def test_blocks(self: Any) -> None:
+        with assent.django.atomic(client_key="key") as tx:
+            add("a")
+            tx.lock("name")
+            with self.assertRaises(IntegrityError), assent.django.atomic():
+                add("undone")
+                add("a")
+        with suppress(ZeroDivisionError), assent.django.atomic():
+            add("raised")
+            raise ZeroDivisionError
+        with assent.django.atomic():
+            add("marked")
+            transaction.set_rollback(True, "stock")
+        assent.django.run(lambda _: add("b"))
+        self.assert_kept("a", "b")
+
+    def test_requests_and_joins(self: Any) -> None:
+        header = self.client.post("/a").content.decode()
+        self.assertRaises(ZeroDivisionError, self.client.post, "/raise")
+        joined = self.client.post("/b", HTTP_ASSENT_TRANSACTION=header, HTTP_IDEMPOTENCY_KEY="k")
+        self.assertEqual(joined.status_code, 200)
+        self.assertIsNone(assent.current())
+        self.assert_kept("a", "b")
+
+    def test_write_outside_the_scope_is_refused(self: Any) -> None:
+        with self.assertRaisesRegex(assent.InvalidArgument, "'stock' would not be part"):
+            with transaction.atomic("stock"), assent.django.atomic("default"):
+                add("a")
+        self.assert_kept()
+
+
+class RolledBack(Common, TestCase):  # type: ignore[misc]
+    def test_hooks_can_be_captured(self) -> None:
+        hook = mock.Mock()
+        with self.captureOnCommitCallbacks() as captured, assent.django.atomic():
+            transaction.on_commit(hook)
+        self.assertEqual((captured, hook.called), ([hook], False))
+
+    def test_request_has_the_queries_of_django(self) -> None:
+        with self.assertNumQueries(3):  # With the savepoint of ATOMIC_REQUESTS.
+            self.client.get("/count")
+
+
+class Committed(Common, TransactionTestCase):  # type: ignore[misc]
+    def test_hooks_run_after_every_commit(self) -> None:
+        seen: List[bool] = []
+        with assent.django.atomic():
+            for alias in ALIASES:
+                transaction.on_commit(lambda: seen.extend(
+                    connections[one].in_atomic_block for one in ALIASES), alias)
+        self.assertEqual(seen, [False] * 4)
+
+
+class OneDatabase(TestCase):  # type: ignore[misc]
+    def test_undeclared_database_is_left_alone(self) -> None:
+        with assent.django.atomic():
+            Entry.objects.create(v="a")
+        self.assertEqual(Entry.objects.count(), 1)

@@ -1,0 +1,54 @@
+"""Generated Django requests behave alike with and without Assent: the status, the rows, the results
+of reads, the types of exceptions, and the order of hooks and stages.
+
+ASSENT_TEST_SEEDS=FIRST,COUNT chooses other programs."""
+import functools
+import json
+import os
+import subprocess
+import sys
+from pathlib import Path
+from typing import Any
+
+from cluster import shared
+from entries import EntriesTest
+
+SEEDS = os.environ.get("ASSENT_TEST_SEEDS", "0,40").split(",")
+
+
+@functools.cache
+def observe(setup: str, vendors: str, kinds: str) -> Any:
+    program = str(Path(__file__).with_name("django_programs.py"))
+    return json.loads(subprocess.run(
+        [sys.executable, program, setup, vendors, kinds, *SEEDS], check=True, timeout=600,
+        stdout=subprocess.PIPE, env=shared().child_environment()).stdout)
+
+
+class Differential(EntriesTest):
+    maxDiff = None
+
+    def compare(self, setup: str, vendors: str, kind: str) -> None:
+        expected = observe("plain", "postgresql", "all,split,released")
+        found = observe(setup, vendors, kind)
+        self.assertLessEqual({200, 402, 404, 500}, {one["status"] for one in found.values()})
+        different = [name for name in found if found[name] != expected[name]]
+        for name in different[:1]:
+            self.assertEqual(found[name], expected[name], f"these differ: {different}")
+
+    def test_backend_on_postgresql(self) -> None:
+        self.compare("backend", "postgresql", "all")
+
+    def test_backend_on_mariadb(self) -> None:
+        self.compare("backend", "mysql", "all")
+
+    def test_backend_with_the_tables_in_two_databases(self) -> None:
+        self.compare("backend", "postgresql,mysql", "split")
+
+    def test_test_mode(self) -> None:
+        self.compare("test-mode", "postgresql", "all")
+
+    def test_engine_of_django(self) -> None:
+        self.compare("released", "postgresql", "released")
+
+    def test_engine_of_django_with_local_first(self) -> None:
+        self.compare("released-local-first", "mysql", "released")
