@@ -30,6 +30,7 @@ class Membership:
         self.savepoints: List[str] = []  # Those that wait for the first use.
         self.rolled_back = False  # Django has rolled its outermost block back.
         self.rollback_requested = False  # By set_rollback(True).
+        self.closed_first = False  # close() was the scope's first failure.
         self.on_block_end: Callable[[], None] = lambda: None
         self._unit = unit
         self._resource = resource
@@ -148,6 +149,7 @@ class Membership:
         wrapper = self.wrapper
         if wrapper.driver_connection is None or wrapper.closed_in_transaction:
             return
+        self.closed_first = not self._unit.failed
         self._unit.fail(aborted(f"Django's database {wrapper.alias!r} was closed"))
         if self.member is not None:
             finish(self.member.abandon())

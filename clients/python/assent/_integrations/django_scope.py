@@ -141,7 +141,8 @@ class BackendScope(Scope):
         if any(one.rollback_requested for one in failed):
             return True
         # After a caught error, the application expects the loss of only that database's work.
-        return bool(failed) and self.unit.local and not self.unit.failed and all(
+        expected = not self.unit.failed or any(one.closed_first for one in failed)
+        return bool(failed) and self.unit.local and expected and all(
             one.failed or one.dormant for one in self._memberships)
 
     async def flush(self) -> None:

@@ -325,6 +325,9 @@ class Promoted(BackendTest):
         for alias in ALIASES:
             self.assertRaisesRegex(assent.Aborted, "closed", assent.django.atomic(work))
             self.assertEqual(post(work), 500)
+            with assent.django.atomic():  # On one database, Django rolls back silently.
+                add("a", [alias])
+                connections[alias].close()
         self.assert_kept("", "")
 
     def test_lost_connection_is_retried(self) -> None:
