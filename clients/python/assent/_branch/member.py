@@ -33,7 +33,7 @@ class Member(OwnBranch):
         Otherwise a framework owns the connection, and nothing is intercepted."""
         super().__init__(io, resource, driver, finisher, client)
         self.guarded = guarded
-        self._restarted = False  # SQL text has ended the local transaction.
+        self.restarted = False  # SQL text has ended the local transaction.
         self._ends = ends
         self._promotion: Any = None  # The RegisteredBranch or EnlistReply, until it is applied.
 
@@ -50,6 +50,11 @@ class Member(OwnBranch):
         self.state = State.TAKEN
         if not self.guarded and self.driver.status() in (Status.OPEN, Status.FAILED):
             self._mark_local()
+
+    async def adopt(self, local_name: str) -> None:
+        self._transaction = local_transaction(self._io, self.driver, self.resource, None,
+                                              local_name)
+        self._mark_local()
 
     async def _take_connection(self) -> Optional[int]:
         await self.driver.hold(self._io)
@@ -89,7 +94,7 @@ class Member(OwnBranch):
     def note_statement(self) -> None:
         """A framework calls it after each statement. After a COMMIT in SQL text, its driver would
         begin another transaction unnoticed."""
-        self._restarted |= self.local and self.driver.status() is Status.IDLE
+        self.restarted |= self.local and self.driver.status() is Status.IDLE
 
     def note_failure(self, error: Exception) -> None:
         """A framework calls it after a statement has failed, so that a transient cause is known."""
@@ -112,7 +117,7 @@ class Member(OwnBranch):
                                  "to a savepoint", BranchCause.TRANSACTION_FAILED)
         # A driver that begins implicitly may not have sent anything yet.
         if status is Status.IDLE and not self._transaction.implicit or (
-                promoting and self._restarted):
+                promoting and self.restarted):
             self.escaped = True
             raise branch_failure(self.resource, "its transaction was ended on its connection",
                                  BranchCause.MISUSE)

@@ -17,11 +17,17 @@ from .guard import Guard
 class Scope(ABC):
     """What guards need to know of a transaction or join."""
 
+    pending = False  # It only stands in for a unit, which resolve() would create.
+    integrated = False  # An integration decides which of its framework's databases take part.
+
     def __init__(self) -> None:
         self.guards: List[Guard] = []
         self.scoped = True
         self.stragglers: Optional[Container[object]] = None  # If set, only they belong to it.
         self.kept = False  # It has committed, or has finished as a join.
+
+    def resolve(self) -> "Scope":
+        return self
 
     @property
     @abstractmethod
@@ -52,11 +58,14 @@ def current() -> Optional[Scope]:
 
 
 def enter(unit: Scope) -> None:
-    _units.set((unit, *(one for one in units() if not one.abandoned)))
+    outer = units()
+    _units.set((unit, *(one for one in outer if not one.abandoned)) if outer else (unit,))
 
 
 def leave(unit: Scope) -> None:
-    if unit.scoped or unit in _units.get():  # Otherwise the caller would count as detached.
+    if _units.get() == (unit,):
+        _units.set(())
+    elif unit.scoped or unit in _units.get():  # Otherwise the caller would count as detached.
         _units.set(tuple(one for one in units() if one is not unit))
 
 

@@ -1,6 +1,6 @@
 """Begins and ends a database's own transaction (docs/internals/promotion.md)."""
+import os
 import re
-import secrets
 from abc import ABC, abstractmethod
 from contextlib import asynccontextmanager, suppress
 from typing import Any, AsyncIterator, Callable, NamedTuple, Optional
@@ -13,6 +13,18 @@ from .postgresql import Postgresql
 
 _FORMAT_ID = 1095978572
 _RESOURCE = re.compile(r"[a-z][a-z0-9_]{0,31}")
+
+
+def new_local_name() -> str:
+    return os.urandom(16).hex()
+
+
+def xa_id(local_name: str, resource: str) -> str:
+    """The arguments of the XA statements."""
+    if _RESOURCE.fullmatch(resource) is None:
+        raise InvalidArgument(f"the resource is {resource!r}: pass its name in the agent's "
+                              "configuration, of up to 32 lowercase letters, digits or '_'")
+    return f"'{local_name}','{resource}',{_FORMAT_ID}"
 
 
 class Ends(NamedTuple):
@@ -57,13 +69,10 @@ class LocalTransaction(ABC):
 class _Xa(LocalTransaction):
     """A plain transaction could not be prepared."""
 
-    def __init__(self, io: Io, driver: Driver, resource: str) -> None:
+    def __init__(self, io: Io, driver: Driver, resource: str, name: str) -> None:
         super().__init__(io, driver)
-        if _RESOURCE.fullmatch(resource) is None:
-            raise InvalidArgument(f"the resource is {resource!r}: pass its name in the agent's "
-                                  "configuration, of up to 32 lowercase letters, digits or '_'")
-        self.name = secrets.token_hex(16)
-        self._xid = f"'{self.name}','{resource}',{_FORMAT_ID}"
+        self.name = name or new_local_name()
+        self._xid = xa_id(self.name, resource)
 
     async def begin(self) -> None:
         await self._driver.run(self._io, f"XA START {self._xid}")
@@ -125,11 +134,11 @@ def supports_local(driver: Driver) -> bool:
     return isinstance(driver, (Mysql, Postgresql))
 
 
-def local_transaction(io: Io, driver: Driver, resource: str,
-                      ends: Optional[Ends]) -> LocalTransaction:
+def local_transaction(io: Io, driver: Driver, resource: str, ends: Optional[Ends],
+                      local_name: str = "") -> LocalTransaction:
     if isinstance(driver, Postgresql):
         return _Plain(io, driver, ends)
     if isinstance(driver, Mysql):
-        return _Xa(io, driver, resource)
+        return _Xa(io, driver, resource, local_name)
     raise InvalidArgument("a local transaction needs a connection of a supported driver, not an "
                           "assent.Session")

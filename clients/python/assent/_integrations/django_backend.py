@@ -3,7 +3,9 @@ Django's own."""
 from contextvars import ContextVar
 from typing import TYPE_CHECKING, Any, Callable, Optional
 
+from .._branch import scope
 from .django_member import Membership
+from .django_write_guard import guard_against
 
 if TYPE_CHECKING:
     from django.db.backends.base.base import BaseDatabaseWrapper as _Base
@@ -22,7 +24,7 @@ class ScopeMixin(_Base):  # type: ignore[misc]
     @property
     def connection(self) -> Any:
         """Every use of the database reads it, so it begins the member's transaction."""
-        if self.membership is not None and self.membership.member is None:
+        if self.membership is not None and not self.membership.used:
             self.membership.check()
         return self.driver_connection
 
@@ -32,7 +34,12 @@ class ScopeMixin(_Base):  # type: ignore[misc]
         # This is all that an atomic block does at its end if the database was closed in it.
         if value is None and self.membership is not None and not self.in_atomic_block:
             self.membership.rolled_back = True
-            self.membership.on_block_end()
+            self.membership.end_block()
+
+    def cursor(self) -> Any:
+        if self.membership is None and (unit := scope.current()) and not unit.integrated:
+            guard_against(unit, self)
+        return super().cursor()
 
     def validate_no_broken_transaction(self) -> None:
         """Django's cursors call it before each statement."""
@@ -54,7 +61,7 @@ class ScopeMixin(_Base):  # type: ignore[misc]
         self.validate_no_atomic_block()
         self.autocommit = autocommit
         if autocommit:
-            self.membership.on_block_end()
+            self.membership.end_block()
 
     def commit(self) -> None:
         if self.membership is None:

@@ -11,15 +11,19 @@ from .._drivers.screening import may_write
 from .._transaction import running
 from . import django_binding
 from .django_backend import ScopeMixin
-from .django_scope import RESOURCE, scope_of
+from .django_scope import scope_of
+from .django_write_guard import RESOURCE
 
 
 def _refuse_escape(original: Any, cursor: Any, sql: Any, *args: Any, **kwargs: Any) -> Any:
-    unit, database = running.unit() or running.starter(), cursor.db
+    database = cursor.db
+    if isinstance(database, ScopeMixin):
+        return original(cursor, sql, *args, **kwargs)
+    unit = running.unit() or running.starter()
     django_binding.note_refusal(database)  # callproc() bypasses Django's execute wrappers.
     resource = database.settings_dict.get(RESOURCE, "")
-    if (unit is None or resource is None or isinstance(database, ScopeMixin) or scope_of(unit) or
-            unit.shared.test_mode or django_binding.guard_behind(database.connection) or
+    if (unit is None or resource is None or scope_of(unit) or unit.shared.test_mode or
+            django_binding.guard_behind(database.connection) or
             not may_write(str(sql), database.vendor == "postgresql")):
         return original(cursor, sql, *args, **kwargs)
     if unit.sealed:

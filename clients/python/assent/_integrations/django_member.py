@@ -6,6 +6,7 @@ from django import db
 from django.db.transaction import TransactionManagementError
 
 from .._branch.member import Member
+from .._drivers.local import new_local_name, xa_id
 from .._drivers.screening import why_not_serializable
 from .._transaction.unit import Unit
 from .._transport.io import finish
@@ -16,7 +17,7 @@ from .django_errors import as_django_error
 # What Django's connect() and close() reset.
 _BLOCK_STATE = ("autocommit", "in_atomic_block", "savepoint_ids", "atomic_blocks", "needs_rollback",
                 "run_on_commit")
-_IDLE = 0  # PGTransactionStatusType
+_IDLE, _OPEN, _UNKNOWN = 0, 2, 4  # PGTransactionStatusType
 
 
 def aborted(message: str) -> Aborted:
@@ -24,17 +25,33 @@ def aborted(message: str) -> Aborted:
 
 
 class Membership:
-    def __init__(self, unit: Unit, resource: str, wrapper: Any) -> None:
+    """While its unit is pending, it runs the local transaction itself, as long as that succeeds."""
+
+    used = False
+    member: Optional[Member] = None  # Set once it is used and the unit exists.
+    rolled_back = False  # Django has rolled its outermost block back.
+    rollback_requested = False  # By set_rollback(True).
+    closed_first = False  # close() was the scope's first failure.
+    on_block_end: Optional[Callable[[], None]] = None
+    _local_name = _xid = ""
+    _running = 0  # Statements.
+    _restarted = False  # See Member.note_statement.
+    _broken = False  # Its own commit has failed.
+
+    def __init__(self, source: Any, resource: str, wrapper: Any,
+                 siblings: List["Membership"]) -> None:
+        """`source`: a Unit or a PendingUnit. `siblings`: all memberships of the scope."""
         self.wrapper = wrapper
-        self.member: Optional[Member] = None  # Set at the first use.
         self.savepoints: List[str] = []  # Those that wait for the first use.
-        self.rolled_back = False  # Django has rolled its outermost block back.
-        self.rollback_requested = False  # By set_rollback(True).
-        self.closed_first = False  # close() was the scope's first failure.
-        self.on_block_end: Callable[[], None] = lambda: None
-        self._unit = unit
+        self._source = source
+        self._siblings = siblings
         self._resource = resource
         self._postgresql: bool = wrapper.vendor == "postgresql"
+
+    @property
+    def _unit(self) -> Unit:
+        unit: Unit = self._source.resolve()
+        return unit
 
     @property
     def failed(self) -> bool:
@@ -43,12 +60,17 @@ class Membership:
     @property
     def lost(self) -> bool:
         """Whether the scope can only roll back, or has done so."""
-        return self._unit.failed or self._unit.sealed
+        return not self._source.pending and (self._unit.failed or self._unit.sealed)
 
     @property
     def dormant(self) -> bool:
         """Whether nothing can have reached the database. Driver calls can bypass a cursor."""
-        return self.member is None and not self.begun_by_driver()
+        return not (self.used or self.begun_by_driver())
+
+    def end_block(self) -> None:
+        """Django has left the outermost atomic block."""
+        if self.on_block_end is not None:
+            self.on_block_end()
 
     def attach(self) -> None:
         self._set_driver_autocommit(False)
@@ -63,16 +85,25 @@ class Membership:
             with self.wrapper.wrap_database_errors:
                 connection.autocommit = value
 
-    def begun_by_driver(self) -> bool:
+    def _status(self) -> int:
+        """Only PostgreSQL's drivers tell it."""
         connection = self.wrapper.driver_connection
-        return bool(self._postgresql and connection is not None and not connection.closed and
-                    connection.info.transaction_status != _IDLE)
+        if not self._postgresql or connection is None:
+            return _UNKNOWN
+        status: int = connection.info.transaction_status
+        return status
+
+    def begun_by_driver(self) -> bool:
+        return self._status() not in (_IDLE, _UNKNOWN)
 
     def check(self) -> None:
         """Precedes each statement."""
+        if self.used and self._source.pending:
+            return
         try:
-            self._unit.check_open()
-            if self.member is None:
+            if not self._source.pending:
+                self._unit.check_open()
+            if not self.used:
                 self._begin()
         except Aborted as error:
             self._raise(error)
@@ -90,23 +121,86 @@ class Membership:
                 if unchecked:
                     wrapper.close_if_health_check_failed()
                 wrapper.ensure_connection()
-        bypassed = self.begun_by_driver()
+        bypassed = self.savepoints and self.begun_by_driver()
+        if not (self._source.pending and self._begin_alone()):
+            self.join_unit()
+        if self.savepoints:
+            self._send_savepoints(bool(bypassed))
+
+    def _begin_alone(self) -> bool:
+        with self._source.lock:
+            if not self._source.pending or any(one.used for one in self._siblings):
+                return False
+            if not self._postgresql:
+                name = new_local_name()
+                xid = xa_id(name, self._resource)
+                self._send(f"XA START {xid}")
+                self._local_name, self._xid = name, xid
+            self.used = True
+            return True
+
+    def _send(self, sql: str) -> None:
+        with self.wrapper.wrap_database_errors:
+            if self._postgresql:
+                with self.wrapper.driver_connection.cursor() as cursor:
+                    cursor.execute(sql)
+            else:
+                self.wrapper.driver_connection.query(sql)
+
+    def join_unit(self) -> None:
+        wrapper = self.wrapper
         try:
-            member = self.member = finish(self._unit.use(self._resource, wrapper.driver_connection))
+            member = finish(self._unit.use(self._resource, wrapper.driver_connection,
+                                           local_name=self._local_name))
         except Aborted:
             wrapper.errors_occurred = True
             raise
+        member.restarted, member.guard.running = self._restarted, self._running
+        self.member, self.used = member, True
         if member.guard.serializable and self._postgresql:
             # A many-to-many add() then reads the existing rows instead of skipping conflicts.
             wrapper.features.supports_ignore_conflicts = False
-        if self.savepoints:
-            with self._unit.working(), wrapper.wrap_database_errors:
-                if bypassed:
-                    raise self._unit.refuse(
-                        f"the driver's connection of {wrapper.alias!r} was used before a savepoint "
-                        "was sent: create the cursor inside the atomic block")
-                for savepoint in self.savepoints:
-                    member.driver.execute(wrapper.ops.savepoint_create_sql(savepoint))
+
+    def _send_savepoints(self, bypassed: bool) -> None:
+        if bypassed:
+            raise self._unit.refuse(f"the driver's connection of {self.wrapper.alias!r} was used "
+                                    "before a savepoint was sent: create the cursor inside the "
+                                    "atomic block")
+        try:
+            for savepoint in self.savepoints:
+                self._send(self.wrapper.ops.savepoint_create_sql(savepoint))
+        except BaseException as error:
+            self._unit.fail(error)
+            raise
+
+    def can_commit_alone(self) -> bool:
+        if self.rolled_back or self.wrapper.needs_rollback or self.wrapper.savepoint_ids:
+            return False
+        return not self._postgresql or self._status() in (
+            (_IDLE, _OPEN) if self.used else (_IDLE, _UNKNOWN))
+
+    def commit_alone(self) -> None:
+        """Raises Django's errors."""
+        self._broken = True
+        if self._postgresql:
+            with self.wrapper.wrap_database_errors:
+                self.wrapper.driver_connection.commit()
+        else:
+            self._send_both(f"XA END {self._xid}", f"XA COMMIT {self._xid} ONE PHASE")
+        self._broken = self.wrapper.errors_occurred = False
+
+    def _send_both(self, first: str, second: str) -> None:
+        """In one round trip with mysqlclient, which allows several statements by default."""
+        wrapper = self.wrapper
+        if not (wrapper.Database.__name__ == "MySQLdb" and
+                wrapper.settings_dict["OPTIONS"].get("multi_statements", True)):
+            self._send(first)
+            self._send(second)
+            return
+        with wrapper.wrap_database_errors:
+            wrapper.driver_connection.query(f"{first}; {second}")
+            if wrapper.driver_connection.next_result() != 0:
+                raise wrapper.Database.OperationalError(f"there was no reply to {second}")
 
     @contextmanager
     def _outside_blocks(self) -> Iterator[None]:
@@ -123,26 +217,35 @@ class Membership:
             self._set_driver_autocommit(False)
 
     def _execute(self, execute: Any, sql: Any, params: Any, many: bool, context: Any) -> Any:
-        if self.member is None and self.wrapper.membership is self:
+        if not self.used and self.wrapper.membership is self:
             self.wrapper.validate_no_broken_transaction()  # The cursor is older than the scope.
-        member = self.member
-        if member is None:
+        if not self.used:
             return execute(sql, params, many, context)
-        if member.guard.serializable:
-            text = member.driver.text(sql)
-            if why := why_not_serializable(text, member.driver.dialect(text)):
+        if self.member is not None and self.member.guard.serializable:
+            text = self.member.driver.text(sql)
+            if why := why_not_serializable(text, self.member.driver.dialect(text)):
                 raise self._unit.refuse(f"{self._resource}: {why}")
-        member.guard.running += 1
+        self._count_running(1)
         try:
             result = execute(sql, params, many, context)
         except db.Error as error:
             if not isinstance(error, (Aborted, TransactionManagementError)):
-                member.note_failure(error)
+                self._source.resolve()
+                if self.member is not None:
+                    self.member.note_failure(error)
             raise
         finally:
-            member.guard.running -= 1
-        member.note_statement()
+            self._count_running(-1)
+        if self.member is not None:
+            self.member.note_statement()
+        elif self._postgresql and self._status() == _IDLE:
+            self._restarted = True
         return result
+
+    def _count_running(self, change: int) -> None:
+        self._running += change
+        if self.member is not None:
+            self.member.guard.running = self._running
 
     def close(self, close: Callable[[], None]) -> None:
         """Rolls back first, because a pool may give the connection to someone else."""
@@ -163,7 +266,7 @@ class Membership:
         """After the scope has ended, and with it every atomic block."""
         wrapper = self.wrapper
         wrapper.membership, wrapper.autocommit, wrapper.needs_rollback = None, True, False
-        with suppress(ValueError):  # The application may have replaced the list.
+        if self._execute in wrapper.execute_wrappers:  # The application may have replaced the list.
             wrapper.execute_wrappers.remove(self._execute)
         if self.member is not None and self.member.guard.serializable:
             vars(wrapper.features).pop("supports_ignore_conflicts", None)
@@ -175,10 +278,14 @@ class Membership:
 
     def _restore_connection(self) -> bool:
         connection = self.wrapper.driver_connection
-        if self._unit.discarded(connection):
+        if self._broken and self._status() != _IDLE:
             return False
+        if not self._source.pending and self._unit.discarded(connection):
+            return False
+        if not self._postgresql:
+            return True
         try:
-            if self.member is None and self.begun_by_driver():
+            if not self.used and self.begun_by_driver():
                 with self.wrapper.wrap_database_errors:
                     connection.rollback()
             self._set_driver_autocommit(True)

@@ -2,22 +2,23 @@
 import functools
 import threading
 from abc import ABC, abstractmethod
-from contextlib import ExitStack, suppress
-from typing import Any, Callable, Dict, List, Optional, Tuple
+from contextlib import ExitStack
+from typing import Any, Callable, Container, Dict, List, Optional, Tuple
 
 from django.conf import settings
-from django.db import DEFAULT_DB_ALIAS, connection, connections, transaction
+from django.db import DEFAULT_DB_ALIAS, DatabaseError, connection, connections, transaction
 from django.db.backends.base.base import BaseDatabaseWrapper
 
-from .._drivers.screening import may_write
+from .._drivers.database_errors import Diagnosis
+from .._generated.database_errors import Condition, Phase
 from .._transaction.join import JoinCore
 from .._transaction.unit import Unit
 from .._transport.io import BACKGROUND_THREAD
 from ..errors import InvalidArgument
+from ..outcome import Outcome
 from .django_backend import ScopeMixin
 from .django_member import Membership, aborted
-
-RESOURCE = "ASSENT_RESOURCE"
+from .django_write_guard import RESOURCE, WriteGuard
 
 
 def run_hook(hook: Callable[[], Any]) -> None:
@@ -40,19 +41,31 @@ def enter_atomic(stack: ExitStack, wrapper: Any) -> bool:
 class Scope(ABC):
     """It adds itself to the unit's bindings."""
 
-    def __init__(self, unit: Unit, guard_writes: bool) -> None:
-        """`guard_writes`: refuses writes to the databases that take no part."""
-        self.unit = unit
+    def __init__(self, source: Any, guard_writes: bool, resources: Container[str] = ()) -> None:
+        """`source`: a Unit or a PendingUnit. `guard_writes`: refuses writes to the databases that
+        take no part. `resources`: some that will."""
+        self.source = source
         self.wrappers: List[Any] = []
         self._hooks: List[Tuple[Any, List[Any]]] = []  # Each database with its run_on_commit.
-        self._guarded = [
-            connections[alias] for alias, database in settings.DATABASES.items()
+        source.integrated = True
+        self._guards = [
+            WriteGuard(source, connections[alias], self.wrappers.__contains__)
+            for alias, database in settings.DATABASES.items()
             if guard_writes and (resource := database.get(RESOURCE, "")) is not None and
-            not unit.has_connection(resource)]
-        for wrapper in self._guarded:
-            wrapper.execute_wrappers.insert(0, self._refuse_write)
+            resource not in resources]
+        if source.pending:
+            source.adopt = self._bind
+        else:
+            self._bind(source)
+
+    @property
+    def unit(self) -> Unit:
+        unit: Unit = self.source.resolve()
+        return unit
+
+    def _bind(self, unit: Unit) -> None:
         unit.bindings.append(self)
-        unit.exits.append(self._exit)
+        unit.exits.append(lambda: self._exit(unit.kept))
 
     @abstractmethod
     def add(self, resource: str, wrapper: Any) -> None:
@@ -64,15 +77,6 @@ class Scope(ABC):
 
     @abstractmethod
     def _detach(self) -> None: ...
-
-    def _refuse_write(self, execute: Any, sql: Any, params: Any, many: bool, context: Any) -> Any:
-        wrapper = context["connection"]
-        if wrapper not in self.wrappers and may_write(str(sql), wrapper.vendor == "postgresql"):
-            remedy = ("include it in `using`" if wrapper.settings_dict.get(RESOURCE) else
-                      f"set its {RESOURCE}, to None if it is to commit independently")
-            raise self.unit.refuse(f"a write to the database {wrapper.alias!r} would not be part "
-                                   f"of the transaction: {remedy}")
-        return execute(sql, params, many, context)
 
     def _check(self, wrapper: Any, failed: bool, depth: int) -> None:
         if self.unit.in_block:
@@ -86,7 +90,7 @@ class Scope(ABC):
 
     def _take_hooks(self, wrapper: Any) -> None:
         hooks, wrapper.run_on_commit = wrapper.run_on_commit, []
-        if isinstance(self.unit, JoinCore):  # Its outcome comes later.
+        if isinstance(self.source, JoinCore):  # Its outcome comes later.
             self.unit.callbacks += [functools.partial(run_hook, entry[1]) for entry in hooks]
         elif hooks:
             self._hooks.append((wrapper, hooks))
@@ -94,12 +98,11 @@ class Scope(ABC):
     async def release(self, kept: bool) -> None:
         pass
 
-    def _exit(self) -> None:
-        for wrapper in self._guarded:
-            with suppress(ValueError):
-                wrapper.execute_wrappers.remove(self._refuse_write)
+    def _exit(self, kept: bool) -> None:
+        for guard in self._guards:
+            guard.remove()
         self._detach()
-        for wrapper, hooks in self._hooks if self.unit.kept else ():
+        for wrapper, hooks in self._hooks if kept else ():
             wrapper.run_on_commit = hooks
             wrapper.run_and_clear_commit_hooks()
 
@@ -108,9 +111,44 @@ class Scope(ABC):
 
 
 class BackendScope(Scope):
-    def __init__(self, unit: Unit, guard_writes: bool = True) -> None:
-        super().__init__(unit, guard_writes)
+    def __init__(self, source: Any, guard_writes: bool = True,
+                 resources: Container[str] = ()) -> None:
         self._memberships: List[Membership] = []
+        super().__init__(source, guard_writes, resources)
+
+    def _bind(self, unit: Unit) -> None:
+        super()._bind(unit)
+        for one in self._memberships:
+            if one.used:
+                one.join_unit()
+
+    @property
+    def unused(self) -> bool:
+        return not any(one.used for one in self._memberships)
+
+    def commit_if_pending(self) -> bool:
+        """Ends the scope without a unit, if it needs none. Raises the errors of Django and of the
+        hooks."""
+        source = self.source
+        if not source.pending:
+            return False
+        with source.lock:
+            if not (source.pending and all(map(Membership.can_commit_alone, self._memberships))):
+                return False
+            source.outcome = Outcome.UNKNOWN
+        try:
+            for one in self._memberships:
+                if one.used:
+                    one.commit_alone()
+            source.outcome, source.kept = Outcome.COMMITTED, True
+            self._take_all_hooks()
+        except DatabaseError as error:
+            if Diagnosis(error, Phase.COMMIT).has(Condition.COMMIT_REJECTED):
+                source.outcome = Outcome.ABORTED
+            raise
+        finally:
+            self._exit(source.kept)
+        return True
 
     def attach(self, resource: str, wrapper: Any) -> Membership:
         """For a database whose outermost atomic block is about to begin."""
@@ -124,7 +162,7 @@ class BackendScope(Scope):
             raise InvalidArgument(f"the database {wrapper.alias!r} is not in autocommit mode: end "
                                   "its transaction, and turn autocommit on")
         wrapper.closed_in_transaction = wrapper.needs_rollback = False
-        membership = Membership(self.unit, resource, wrapper)
+        membership = Membership(self.source, resource, wrapper, self._memberships)
         membership.attach()
         self._memberships.append(membership)
         self.wrappers.append(wrapper)
@@ -148,18 +186,20 @@ class BackendScope(Scope):
     async def flush(self) -> None:
         for one in self._memberships:
             self._check(one.wrapper, one.failed, 0)
-            if one.member is None and not one.dormant:
+            if not (one.used or one.dormant):
                 one.check()
         if self.unit.keyed and not self.unit.own and self._memberships:
             self._memberships[0].check()  # The key is logged only with a prepared branch.
-        for wrapper in self._in_order_of_hooks():
-            self._take_hooks(wrapper)
+        self._take_all_hooks()
 
-    def _in_order_of_hooks(self) -> List[Any]:
-        """As with ATOMIC_REQUESTS."""
-        aliases = {alias: position for position, alias in enumerate(settings.DATABASES)}
-        return sorted((one for one in self.wrappers if one.run_on_commit),
-                      key=lambda one: aliases.get(one.alias, len(aliases)))
+    def _take_all_hooks(self) -> None:
+        """In the order of ATOMIC_REQUESTS."""
+        hooked = [one for one in self.wrappers if one.run_on_commit]
+        if len(hooked) > 1:
+            aliases = {alias: position for position, alias in enumerate(settings.DATABASES)}
+            hooked.sort(key=lambda one: aliases.get(one.alias, len(aliases)))
+        for wrapper in hooked:
+            self._take_hooks(wrapper)
 
     def _detach(self) -> None:
         for one in self._memberships:
@@ -167,6 +207,7 @@ class BackendScope(Scope):
             wrapper.in_atomic_block = False
             wrapper.atomic_blocks, wrapper.savepoint_ids, wrapper.run_on_commit = [], [], []
             one.detach()
+        self._memberships.clear()  # They refer to this list.
 
 
 def _nesting(wrapper: Any) -> int:

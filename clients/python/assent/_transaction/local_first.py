@@ -34,6 +34,11 @@ class LocalFirstCore(TransactionCore):
             return super().may_have_committed
         return self._commit_sent and not (self.result is not None and self.result.aborted)
 
+    def record_end(self, result: Result) -> None:
+        """Instead of begin(), for a transaction that an integration has run alone."""
+        self._begun = self.sealed = self._commit_sent = True
+        self._record(result)
+
     async def _start(self) -> None:
         self.deferred = True
         self.deadline = time.monotonic() + (self._options.timeout or DEFAULT_TIMEOUT)

@@ -148,13 +148,16 @@ class Unit(scope.Scope):
     @abstractmethod
     async def rollback(self) -> None: ...
 
-    async def begin(self, public: Any, in_block: bool) -> None:
-        """`in_block`: leave() is certain to be called."""
+    async def begin(self, public: Any, in_block: bool, admitted: bool = False) -> None:
+        """`in_block`: leave() is certain to be called. `admitted`: its body is already running, so
+        a client that is closing accepts it."""
         if self._begun:
             raise InvalidArgument(f"transaction {self.gtrid} has already begun: create another "
                                   "with Client.transaction", gtrid=self.gtrid)
         patience = self.shared.patience
-        self._work = self.shared.activity.admit(patience.begin + patience.one_try, self)
+        activity = self.shared.activity
+        self._work = (activity.work if admitted else activity.admit)(
+            patience.begin + patience.one_try, self)
         self._work.enter()
         self._begun, self._in_block, self._pid = True, in_block, os.getpid()
         self.public, self.owner = public, scope.caller()
@@ -188,9 +191,11 @@ class Unit(scope.Scope):
         owner = common_pb2.LockOwner(gtrid=self.gtrid)
         return (await locks.acquire(self.shared, options, owner, self.token)).token
 
-    async def use(self, resource: str, connection: Any, ends: Optional[Ends] = None) -> Member:
+    async def use(self, resource: str, connection: Any, ends: Optional[Ends] = None,
+                  local_name: str = "") -> Member:
         """Adds a connection that a framework owns, before its first statement. The driver is not
-        intercepted, so the framework must call check_open() before each later statement."""
+        intercepted, so the framework must call check_open() before each later statement.
+        `local_name`: that of an XA transaction which the framework has begun with xa_id()."""
         with self.working():
             driver = driver_of(connection)
             if any(own.driver.connection is driver.connection for own in self.own):
@@ -199,7 +204,7 @@ class Unit(scope.Scope):
             driver.managed = True
             member = Member(self.shared.io, resource, driver, self.finisher,
                             self.shared.attendance.client, guarded=False, ends=ends)
-            await member.take()
+            await (member.adopt(local_name) if local_name else member.take())
             self.own.append(member)
             await self._activate(member)
             return member

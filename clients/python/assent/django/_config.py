@@ -8,7 +8,7 @@ from django.core.exceptions import ImproperlyConfigured
 from django.db import connections
 
 from .._integrations.django_backend import ScopeMixin
-from .._integrations.django_scope import RESOURCE
+from .._integrations.django_write_guard import RESOURCE
 from ..client import Client
 from ..errors import InvalidArgument
 

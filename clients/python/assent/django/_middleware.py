@@ -86,8 +86,9 @@ class Middleware:
                   if one.settings_dict["ATOMIC_REQUESTS"] and one.alias not in exempt}
         if not atomic:
             return
-        options = {"label": truncated(f"{request.method} {request.path}", 128),
-                   "isolation": self.isolation}
+        options = {"label": truncated(f"{request.method} {request.path}", 128)}
+        if self.isolation is not None:
+            options["isolation"] = self.isolation
         arguments = view.stack, list(atomic.values())[::-1], self._exact, options
         scoped = uses_scopes(found.values())
         if view.unit is not None:

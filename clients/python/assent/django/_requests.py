@@ -10,11 +10,12 @@ from contextlib import ExitStack
 from typing import Any, Callable, Dict, List, Optional
 
 from .._integrations.django_backend import block_observer
-from .._integrations.django_member import aborted
-from .._integrations.django_scope import RESOURCE, BackendScope, TestScope
+from .._integrations.django_member import Membership, aborted
+from .._integrations.django_scope import BackendScope, TestScope
+from .._integrations.django_write_guard import RESOURCE
 from .._transaction.unit import Unit
 from ._config import client
-from ._transactions import atomic, django_errors, end_if_marked
+from ._transactions import OutermostScope, atomic
 
 
 def _wrap(stack: ExitStack, database: Any, method: str, around: Callable[..., Any]) -> None:
@@ -58,35 +59,27 @@ class BackendBlocks(ViewBlocks):
         scope = self._scope
         if scope is None and self._expected and database is self._databases[0]:
             self._begin(database)
-        elif scope is not None and not scope.unit.own:
+        elif scope is not None and scope.unused:
             if scope.wrappers + [database] == self._databases[:len(scope.wrappers) + 1]:
                 scope.attach(database.settings_dict[RESOURCE], database)
 
     def _begin(self, database: Any) -> None:
         self._expected &= not self._exact
         self._outer_error = sys.exc_info()[1]
-        with django_errors():
-            tx = client().transaction(local_first=True, **self._options).__enter__()
-        self._scope = BackendScope(tx._core, guard_writes=False)
+        block = OutermostScope(self._options, guard_writes=False)
         try:
-            membership = self._scope.attach(database.settings_dict[RESOURCE], database)
+            membership = block.scope.attach(database.settings_dict[RESOURCE], database)
         except BaseException as error:
-            self._scope = None
-            tx.__exit__(type(error), error, None)
+            block.__exit__(None, error, None)
             raise
-        membership.on_block_end = functools.partial(self._end, tx, membership)
+        self._scope = block.scope
+        membership.on_block_end = functools.partial(self._end, block, membership)
 
-    def _end(self, tx: Any, outermost: Any) -> None:
-        self._scope = None
-        error = self._error() if outermost.rolled_back else None
+    def _end(self, block: OutermostScope, outermost: Membership) -> None:
+        self._scope = outermost.on_block_end = None
         observing = block_observer.set(None)  # The commit hooks may begin blocks.
         try:
-            with django_errors():
-                try:
-                    if error is None:
-                        end_if_marked(tx)
-                finally:
-                    tx.__exit__(None, error, None)
+            block.__exit__(None, self._error() if outermost.rolled_back else None, None)
         finally:
             block_observer.reset(observing)
 
@@ -166,7 +159,22 @@ class _SurroundedBlocks(SavepointBlocks):
 class ReleasedBlocks(_SurroundedBlocks):
     """With Django's own backends, the transaction covers all databases that have a resource."""
 
+    def watch(self) -> None:
+        super().watch()
+        _wrap(self._stack, self._databases[0], "get_autocommit", self._get_autocommit)
+
+    def _closed(self) -> bool:
+        """A block's calls at its start and end must not open a database that it does not use."""
+        database = self._databases[0]
+        return bool(not database.in_atomic_block and database.connection is None and
+                    database.settings_dict["AUTOCOMMIT"])
+
+    def _get_autocommit(self, original: Any) -> Any:
+        return self._closed() or original()
+
     def _set_autocommit(self, original: Any, autocommit: bool, **by_atomic: bool) -> None:
+        if autocommit and self._closed():
+            return
         if not (any(by_atomic.values()) and self._expected and self.unit is None):
             original(autocommit, **by_atomic)
             return
@@ -183,20 +191,28 @@ class ReleasedBlocks(_SurroundedBlocks):
 class TestModeBlocks(_SurroundedBlocks):
     """Django commits the blocks itself, and sends the same statements as without Assent."""
 
-    _in_outermost = False
-
     def watch(self) -> None:
         super().watch()
-        _wrap(self._stack, self._databases[0], "rollback", self._roll_back_outermost)
-        self._begin()
-
-    def _begin(self) -> None:
-        self._rolled_back = False
-        self.unit = self._transaction.enter_context(client().transaction(**self._options))._core
-        TestScope(self.unit, guard_writes=False)
+        outermost = self._databases[0]
+        _wrap(self._stack, outermost, "rollback", self._roll_back_outermost)
+        if self._sets_savepoint(outermost):
+            _wrap(self._stack, outermost, "savepoint",
+                  functools.partial(self._savepoint, len(outermost.savepoint_ids)))
 
     def _sets_savepoint(self, database: Any) -> bool:
         return bool(database.in_atomic_block)  # As in a TestCase.
+
+    def _begin(self) -> None:
+        if self._expected and self.unit is None:
+            self._rolled_back, self._outer_error = False, sys.exc_info()[1]
+            self.unit = self._transaction.enter_context(client().transaction(**self._options))._core
+            TestScope(self.unit, guard_writes=False)
+
+    def _savepoint(self, depth: int, original: Any) -> Any:
+        savepoint = original()
+        if len(self._databases[0].savepoint_ids) == depth:
+            self._begin()
+        return savepoint
 
     def _roll_back_outermost(self, original: Any) -> None:
         self._rolled_back = True
@@ -204,15 +220,11 @@ class TestModeBlocks(_SurroundedBlocks):
 
     def _set_autocommit(self, original: Any, autocommit: bool, **by_atomic: bool) -> None:
         try:
-            if autocommit and self._running() and self._in_outermost:
+            if autocommit and self._running():
                 self._block_has_ended()
         finally:
             original(autocommit, **by_atomic)
-            self._in_outermost = any(by_atomic.values())
-
-    def _block_has_ended(self) -> None:
-        super()._block_has_ended()
-        if self._expected:  # That block may have been a middleware's.
+        if any(by_atomic.values()):
             self._begin()
 
 

@@ -3,21 +3,26 @@ import functools
 import importlib
 import inspect
 from contextlib import ExitStack, contextmanager
-from typing import Any, Callable, Dict, Iterator, List, TypeVar, overload
+from typing import (Any, Callable, Container, Dict, Iterator, List, Optional, TypeVar, cast,
+                    overload)
 
 from django.db import IntegrityError
 
+from .._branch import scope as context
 from .._branch.patching import returns_coroutine
+from .._integrations.django_backend import ScopeMixin
 from .._integrations.django_errors import also, as_django_error, django_cause
 from .._integrations.django_member import aborted
-from .._integrations.django_scope import enter_atomic, scope_of
+from .._integrations.django_scope import BackendScope, enter_atomic, scope_of
 from .._transaction import running
+from .._transaction.pending import PendingUnit
 from .._transaction.unit import Unit
 from .._values import private
 from ..client import Transaction
 from ..context import Carrier
 from ..errors import Aborted, InvalidArgument, OutcomeUnknown
-from ._config import Aliases, client, databases, may_use_released_engines, resources, uses_scopes
+from ._config import (Aliases, client, databases, is_test_mode, may_use_released_engines, resources,
+                      uses_scopes)
 
 T = TypeVar("T")
 Function = TypeVar("Function", bound=Callable[..., Any])
@@ -77,7 +82,8 @@ def _idle_databases(using: Aliases) -> Dict[str, Any]:
 
 def _transaction_options(using: Aliases, options: Dict[str, Any]) -> Dict[str, Any]:
     found = _idle_databases(using)
-    return {"local_first": uses_scopes(found.values()) or None, **options, "connections": found}
+    options = {"local_first": uses_scopes(found.values()) or None, **options}
+    return dict(connections=found, **options)
 
 
 @contextmanager
@@ -132,15 +138,75 @@ def _inner_block(unit: Unit, found: Dict[str, Any]) -> Iterator[None]:
         yield
 
 
+class _PendingTransaction(Transaction):
+    def __init__(self, pending: PendingUnit) -> None:
+        self._pending = pending
+
+    @property
+    def _core(self) -> Unit:  # type: ignore[override]
+        return self._pending.resolve()
+
+
+class OutermostScope:
+    """A transaction over Assent's backends. Its caller adds the databases to `scope`."""
+
+    def __init__(self, options: Dict[str, Any], guard_writes: bool,
+                 resources: Container[str] = ()) -> None:
+        self.tx: Transaction
+        source: Any
+        if options.keys() <= {"label"} and not Unit.observers:
+            source = PendingUnit(client()._shared, options.get("label", ""))
+            self.tx = source.public = _PendingTransaction(source)
+            context.enter(source)
+        else:
+            options = {"local_first": True, **options}
+            with django_errors():
+                self.tx = client().transaction(**options).__enter__()
+            source = self.tx._core
+        self.scope = BackendScope(source, guard_writes, resources)
+
+    def __exit__(self, _type: object, error: Optional[BaseException], _traceback: object) -> None:
+        context.leave(self.scope.source)
+        if error is None and self.scope.commit_if_pending():
+            return
+        with django_errors():
+            try:
+                if error is None:
+                    end_if_marked(self.tx)
+            finally:
+                self.tx.__exit__(None, error, None)
+                self.scope.source.kept = self.tx._core.kept
+
+
+def _begin_on_backends(using: Aliases, options: Dict[str, Any]) -> Optional[OutermostScope]:
+    """The short way for the most common block. None if it does not apply."""
+    if options.keys() - {"label"} or context.units() or is_test_mode():
+        return None
+    found = databases(using)
+    if not found or not all(isinstance(one, ScopeMixin) for one in found.values()):
+        return None
+    block = OutermostScope(options, True, found)
+    try:
+        for resource, database in found.items():
+            block.scope.add(resource, database)
+    except BaseException as error:
+        block.__exit__(None, error, None)
+        raise
+    return block
+
+
 class Atomic:
     """A context manager and a decorator."""
 
     def __init__(self, using: Aliases, options: Dict[str, Any]) -> None:
-        self._block = functools.partial(_block, using, options)
+        self._arguments = using, options
         self._open: List[Any] = []
 
     def __enter__(self) -> Transaction:
-        block = self._block()
+        if outermost := _begin_on_backends(*self._arguments):
+            self._open.append(outermost)
+            return outermost.tx
+        block = _block(*self._arguments)
         tx = block.__enter__()
         self._open.append(block)
         return tx
@@ -153,11 +219,16 @@ class Atomic:
                 inspect.isasyncgenfunction(function)):
             raise InvalidArgument(f"{function!r} would run after the transaction has ended: "
                                   "decorate a plain function, and call it with sync_to_async")
-        wrapped = self._block()(function)
+
+        @functools.wraps(function)
+        def wrapped(*args: Any, **kwargs: Any) -> Any:
+            with Atomic(*self._arguments):
+                return function(*args, **kwargs)
+
         # On a view, it takes the place of ATOMIC_REQUESTS.
         exempt = {*private.DJANGO_NON_ATOMIC.find(function, ()), *resources()}
         setattr(wrapped, private.DJANGO_NON_ATOMIC.name, exempt)
-        return wrapped
+        return cast(Function, wrapped)
 
 
 @overload

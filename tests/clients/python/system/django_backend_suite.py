@@ -1,5 +1,6 @@
 """Django with Assent's database backends. test_django_processes.py runs it."""
 import asyncio
+import contextvars
 import sys
 import threading
 from concurrent.futures import ThreadPoolExecutor
@@ -14,7 +15,7 @@ import django_setup
 from cluster import HANG_TIMEOUT, wait_until
 from connect import PATIENCE
 from django.core.exceptions import ImproperlyConfigured
-from django.db import IntegrityError, OperationalError, connections, transaction
+from django.db import IntegrityError, InterfaceError, OperationalError, connections, transaction
 from django.db.utils import load_backend
 from django.http import HttpResponse
 from django.test import AsyncClient, Client, override_settings
@@ -128,6 +129,31 @@ class WithoutServers(BackendTest):
             self.assertEqual(post(lambda: list(map(add, "cb", [[alias]] * 2))), 500)
         self.assert_kept("a b", "a b")
 
+    def test_transaction_object_after_a_local_end(self) -> None:
+        with assent.django.atomic() as tx:
+            add("a", ["stock"])
+            inherited = contextvars.copy_context()
+        self.assertEqual((str(tx.result), tx.gtrid), ("COMMITTED", ""))
+        self.assertRaisesRegex(assent.InvalidArgument, "ended", inherited.run, assent.headers)
+
+    def test_using_the_transaction_object_keeps_it_local(self) -> None:
+        hook = mock.Mock()
+        for alias in ALIASES:
+            with assent.django.atomic() as tx:
+                add("a", [alias])
+                self.assertIs(assent.current(), tx)
+                tx.on_commit(hook)
+                add("b", [alias])
+        self.assertEqual(hook.call_count, 2)
+        self.assert_kept("a b", "a b")
+
+    def test_lost_connection_at_commit(self) -> None:
+        for alias, resource in zip(ALIASES, RESOURCES):
+            with self.assertRaises((OperationalError, InterfaceError)), assent.django.atomic():
+                add("a", [alias])
+                self.kill_session(resource, *execute(connections[alias], SESSION_ID[resource]))
+        self.assert_kept("", "")
+
     def test_nothing_is_patched(self) -> None:
         assent.django.atomic(add)("a", ["default"])
         self.assertNotIn("assent._integrations.django_binding", sys.modules)
@@ -237,6 +263,9 @@ class WithoutServers(BackendTest):
             self.assertRaisesRegex(ImproperlyConfigured, "ENGINE", assent.django.Middleware, list)
         with self.assertRaises(transaction.TransactionManagementError), assent.django.atomic():
             transaction.commit()
+        with self.assertRaisesRegex(assent.Aborted, "leave the"), assent.django.atomic() as tx:
+            add("a", ["stock"])
+            tx.commit()
         with self.assertRaisesRegex(assent.Error, "ended"), assent.django.atomic() as tx:
             tx.rollback()
             add("a", ["stock"])
@@ -310,6 +339,18 @@ class Promoted(BackendTest):
         connections["stock"].settings_dict["ATOMIC_REQUESTS"] = False
         self.assertEqual([post(work), post(lambda: assent.django.atomic(add)("b"))], [500, 201])
         self.assert_kept("b", "alone b")
+
+    def test_transaction_of_the_plain_client(self) -> None:
+        with self.assertRaisesRegex(assent.InvalidArgument, "would not be part"):
+            with self.client.transaction():
+                add("outside")
+        with self.client.transaction(connections={"bank_pg": connections["default"]}) as tx:
+            add("a", ["default"])
+            tx.execute("bank_my", insert("a"))
+        with self.client.transaction():
+            Entry.objects.count()
+            assent.django.atomic(add)("b")
+        self.assert_kept("a b", "a b")
 
     def test_nesting_alone_is_not_a_scope(self) -> None:
         with suppress(ZeroDivisionError), transaction.atomic("stock"):
@@ -390,6 +431,23 @@ class Promoted(BackendTest):
             for row in Entry.objects.iterator(chunk_size=1):
                 add(row.v, ["stock"])
         self.assert_kept("a b", "a b")
+
+    def test_promotion_during_a_statement_is_refused(self) -> None:
+        def parameters() -> Iterator[List[str]]:
+            yield ["a"]
+            add("a", ["stock"])
+
+        with self.assertRaisesRegex(assent.Aborted, "still running"), assent.django.atomic():
+            with connections["default"].cursor() as cursor:
+                cursor.executemany("INSERT INTO entries VALUES (%s)", parameters())
+        self.assert_kept("", "")
+
+    def test_context_is_read_in_another_thread(self) -> None:
+        with assent.django.atomic() as tx, ThreadPoolExecutor(1) as pool:
+            add("a", ["stock"])
+            self.assertIn(assent.HEADER, pool.submit(tx.headers).result())
+            add("a", ["default"])
+        self.assert_kept("a", "a")
 
     def test_commit_in_sql_text_before_a_promotion(self) -> None:
         with self.assertRaises(assent.AtomicityViolated), assent.django.atomic():

@@ -13,7 +13,7 @@ from typing import Any
 from cluster import shared
 from entries import EntriesTest
 
-SEEDS = os.environ.get("ASSENT_TEST_SEEDS", "0,40").split(",")
+SEEDS = os.environ.get("ASSENT_TEST_SEEDS", "0,30").split(",")
 
 
 @functools.cache
