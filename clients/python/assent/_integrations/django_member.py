@@ -190,9 +190,9 @@ class Membership:
         self._broken = self.wrapper.errors_occurred = False
 
     def _send_both(self, first: str, second: str) -> None:
-        """In one round trip with mysqlclient, which allows several statements by default."""
-        wrapper = self.wrapper
-        if not (wrapper.Database.__name__ == "MySQLdb" and
+        """In one round trip with mysqlclient, which allows several statements since 2.1."""
+        wrapper, driver = self.wrapper, self.wrapper.Database
+        if not (driver.__name__ == "MySQLdb" and driver.version_info >= (2, 1) and
                 wrapper.settings_dict["OPTIONS"].get("multi_statements", True)):
             self._send(first)
             self._send(second)
@@ -200,7 +200,7 @@ class Membership:
         with wrapper.wrap_database_errors:
             wrapper.driver_connection.query(f"{first}; {second}")
             if wrapper.driver_connection.next_result() != 0:
-                raise wrapper.Database.OperationalError(f"there was no reply to {second}")
+                raise driver.OperationalError(f"there was no reply to {second}")
 
     @contextmanager
     def _outside_blocks(self) -> Iterator[None]:

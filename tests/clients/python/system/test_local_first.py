@@ -2,10 +2,11 @@
 that an integration adds with Unit.use."""
 import asyncio
 import functools
+import os
 from contextlib import closing, suppress
 from dataclasses import replace
 from typing import Any, Callable, Iterator, List, Tuple
-from unittest import mock
+from unittest import mock, skipIf
 from urllib.parse import urlparse
 
 import assent
@@ -142,6 +143,18 @@ class Promotion(LocalTest):
                 self.assertTrue(tx.gtrid)
             self.assert_kept("a b", "a b")
 
+    def test_missing_privilege_names_the_remedy(self) -> None:
+        execute(self.my, "CREATE USER narrow@'127.0.0.1'")
+        self.addCleanup(execute, self.my, "DROP USER narrow@'127.0.0.1'")
+        execute(self.my, "GRANT ALL ON bank.entries TO narrow@'127.0.0.1'")
+        my = require("pymysql").connect(**{**self.cluster.mariadb, "user": "narrow"})
+        with closing(my), self.assertRaisesRegex(assent.Aborted, "INSERT and UPDATE"):
+            with self.client.transaction(connections={"bank_my": my}, local_first=True) as tx:
+                execute(my, insert("a"))
+                tx.headers()
+        self.assert_kept("", "")
+
+    @skipIf("ASSENT_TEST_MYSQL" in os.environ, "that cluster has no accounts")
     def test_manual(self) -> None:
         client = functools.partial(assent.Client, self.cluster.coordinators,
                                    agents=self.cluster.agents, patience=PATIENCE)
