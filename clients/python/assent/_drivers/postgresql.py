@@ -151,6 +151,10 @@ class _Libpq(Postgresql):
 class Psycopg2(_Libpq):
     package = "psycopg2"
 
+    def __init__(self, connection: Any) -> None:
+        super().__init__(connection)
+        self.modes = self._configured_modes()  # A framework's member never calls hold().
+
     def _configured_modes(self) -> str:
         return begin_modes(_PSYCOPG2_LEVELS.get(self.connection.isolation_level),
                            self.connection.readonly, self.connection.deferrable)
