@@ -1,19 +1,25 @@
-"""SQLAlchemy integration. Sessions and connections of a registered engine take part in the Assent
-transaction in whose block they run.
+"""SQLAlchemy integration. The transaction of a Session is its database's own until it uses a second
+database, and commit() then commits all of them atomically.
 
-    assent.sqlalchemy.register(orders_engine, "orders")
-    assent.sqlalchemy.register(stock_engine, "stock")
-    with Session() as session, client.transaction():
+    orders = create_engine(ORDERS_URL, plugins=["assent"], assent_resource="orders")
+    stock = create_engine(STOCK_URL, plugins=["assent"], assent_resource="stock")
+    Session = sessionmaker(class_=assent.sqlalchemy.session_class(client),
+                           binds={Order: orders, Reservation: stock})
+    with Session() as session:
         session.add_all([order, reservation])
+        session.commit()
+
+register() is the earlier interface, in which only the end of an Assent block commits.
 """
 import functools
 import importlib
 import weakref
-from typing import Any, Dict, List, Optional
+from typing import Any, Collection, Dict, List, Optional
 
 from sqlalchemy import event, util
+from sqlalchemy.dialects import plugins
 from sqlalchemy.engine import Engine
-from sqlalchemy.orm import Session
+from sqlalchemy.orm import Session, scoped_session
 from sqlalchemy.orm.state import InstanceState
 
 from ._branch import scope, threads
@@ -21,19 +27,81 @@ from ._branch.guard import guard_of, late_work
 from ._branch.patching import wrap_method
 from ._drivers.screening import may_write
 from ._integrations import alchemy_common as common
+from ._integrations import alchemy_dialect, alchemy_session, starlette_responses
+from ._integrations.alchemy_errors import translating
 from ._integrations.alchemy_lease import Checkout, Lease, lease_of
+from ._integrations.alchemy_scope import OwnScope, Settings
 from ._transaction import running
 from ._transaction.unit import Unit
 from ._values import private
 from ._values.log import log
+from .aio import AsyncClient
+from .client import Client
 from .errors import InvalidArgument
 
-__all__ = ["register"]
+__all__ = ["headers", "register", "session_class", "transaction"]
+
+plugins.register("assent", alchemy_dialect.__name__, alchemy_dialect.Plugin.__name__)
 
 # By dialect object, which an engine shares only with its execution_options() copies.
 _resources: "weakref.WeakKeyDictionary[Any, Optional[str]]" = weakref.WeakKeyDictionary()
 # By task or thread: the sessions that it has used outside Assent transactions.
 _earlier: "weakref.WeakKeyDictionary[object, weakref.WeakSet[Any]]" = weakref.WeakKeyDictionary()
+
+
+def session_class(client: Any, base: Any = Session, *, independent: Collection[Any] = (),
+                  early_hooks: bool = False, label: str = "", timeout: float = 0,
+                  isolation: Optional[str] = None) -> Any:
+    """Returns a subclass of `base` whose transactions are atomic across its engines. Inside an
+    Assent block or join, they become part of that transaction.
+
+    client: a Client, or an AsyncClient if the class is the sync_session_class of an AsyncSession.
+    independent: engines that commit separately, or only read.
+    early_hooks: inside a block or join, lets after_commit listeners run at commit(), although the
+        transaction may still roll back. By default such a commit() is refused.
+    label, timeout, isolation: as in Client.transaction."""
+    alchemy_dialect.require_version()
+    if not isinstance(client, (Client, AsyncClient)):
+        raise InvalidArgument(f"client is {client!r}: pass an assent.Client or AsyncClient")
+    if not (isinstance(base, type) and issubclass(base, Session)) or issubclass(
+            base, alchemy_session.ScopeSession):
+        raise InvalidArgument(f"base is {base!r}: pass a subclass of sqlalchemy.orm.Session that "
+                              "does not come from session_class")
+    for engine in independent:
+        if not isinstance(getattr(engine, "sync_engine", engine), Engine):
+            raise InvalidArgument(f"independent contains {engine!r}: pass engines")
+    starlette_responses.install_hook()
+    return alchemy_session.extend(base, Settings(
+        client, independent, early_hooks, dict(label=label, timeout=timeout, isolation=isolation)))
+
+
+def transaction(session: Any) -> Any:
+    """The Transaction or AsyncTransaction to which the session's work belongs, for named locks,
+    on_commit and statements through agents. It begins the session's transaction if necessary.
+    For an AsyncSession: await session.run_sync(assent.sqlalchemy.transaction)."""
+    session = session() if isinstance(session, scoped_session) else session
+    if not isinstance(session, alchemy_session.ScopeSession):
+        raise InvalidArgument(f"session is {session!r}: pass a Session of session_class. For an "
+                              "AsyncSession, pass this function to its run_sync()")
+    if not session.in_transaction():
+        session.begin()
+    found = session.assent_scope
+    assert found is not None
+    if isinstance(found, OwnScope):
+        return found.expose()
+    found.check_open()
+    return found.unit.public
+
+
+def headers(session: Any) -> Dict[str, str]:
+    """The headers that let another service join the session's transaction, which this promotes.
+    For an AsyncSession: await session.run_sync(assent.sqlalchemy.headers)."""
+    handle = transaction(session)
+    session = session() if isinstance(session, scoped_session) else session
+    with translating([]):
+        session.assent_scope.wait(handle._core.promote())
+    result: Dict[str, str] = handle.headers()
+    return result
 
 
 def register(engine: Any, resource: Optional[str]) -> None:
@@ -49,6 +117,8 @@ def register(engine: Any, resource: Optional[str]) -> None:
     if resource is not None and engine.dialect.name not in ("postgresql", "mysql", "mariadb"):
         raise InvalidArgument(f"{engine!r} is not PostgreSQL, MariaDB or MySQL: register it with "
                               "None")
+    if isinstance(engine.dialect, alchemy_dialect.ScopeDialect):
+        raise InvalidArgument(f"{engine!r} has the plugin 'assent': use either that or register()")
     _install_hooks()
     if engine.dialect.is_async:  # The import needs greenlet.
         wrap_method(importlib.import_module("sqlalchemy.ext.asyncio").AsyncConnection,
@@ -84,6 +154,8 @@ class _Engines:
                 if lease is not None and lease.checkout in self._checkouts.values()]
 
     def _pending(self, session: Any) -> List[Any]:
+        if isinstance(session, alchemy_session.ScopeSession):
+            return []
         return [bind for bind in common.pending_binds(session)
                 if _resources.get(bind.dialect, "") is not None]
 
@@ -158,6 +230,8 @@ async def _get_raw_connection(original: Any, connection: Any) -> Any:
 
 
 def _note_session(session: Any, _: Any) -> None:
+    if isinstance(session, alchemy_session.ScopeSession):
+        return
     unit = running.unit()
     earlier = _earlier.setdefault(scope.caller(), weakref.WeakSet())
     if unit is None:
@@ -177,6 +251,8 @@ def _note_change(original: Any, target: Any, /, *args: Any, **kwargs: Any) -> An
 
 
 def _observe(unit: Unit) -> None:
+    if not unit.scoped:
+        return  # It belongs to a Session of session_class.
     if any(_resources.values()) and scope.ends_with_call():
         raise InvalidArgument(
             "registered engines would not take part in a transaction that begins in another task "
@@ -189,6 +265,8 @@ def _refuse_escape(connection: Any, _cursor: Any, sql: str, *_: Any) -> None:
     unit = running.unit() or running.starter()
     if unit is None or lease_of(connection) or guard_of(connection.connection.driver_connection):
         return
+    if isinstance(connection.dialect, alchemy_dialect.ScopeDialect):
+        return  # It makes its own check.
     resource = _resources.get(connection.dialect, "")
     if resource and running.unit() is None:
         raise unit.refuse(f"{resource}: a thread that the transaction started is not part of it: "
@@ -208,6 +286,7 @@ def _refuse_escape(connection: Any, _cursor: Any, sql: str, *_: Any) -> None:
 def _install_hooks() -> None:
     common.install_hooks()
     threads.install_hooks()
+    starlette_responses.install_hook()
     wrap_method(Engine, "raw_connection", _raw_connection)
     wrap_method(InstanceState, private.ALCHEMY_MODIFIED.name, _note_change)
     wrap_method(Session, "delete", _note_change)

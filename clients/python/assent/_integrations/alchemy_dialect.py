@@ -1,0 +1,134 @@
+"""The engine plugin "assent". It gives an engine a subclass of its dialect, which differs only for
+a connection that is a member of a scope."""
+import functools
+from typing import TYPE_CHECKING, Any, Callable, Dict
+
+from sqlalchemy import event
+from sqlalchemy.dialects import registry
+from sqlalchemy.engine import CreateEnginePlugin
+from sqlalchemy.engine.default import DefaultDialect
+
+from .._transaction import running
+from ..errors import InvalidArgument
+from .alchemy_member import KEY, membership_of
+
+if TYPE_CHECKING:
+    from sqlalchemy.engine import Dialect as _Base
+else:
+    _Base = object
+
+_PREFIX = "assent_"  # Of the driver's name, while the engine is being created.
+
+
+class ScopeDialect(_Base):  # type: ignore[misc]
+    assent_resource = ""
+
+    def do_commit(self, pooled: Any) -> None:
+        if membership := membership_of(pooled):
+            membership.scope.on_commit()
+        else:
+            super().do_commit(pooled)
+
+    def do_rollback(self, pooled: Any) -> None:
+        if membership := membership_of(pooled):
+            membership.scope.on_rollback()
+        else:
+            super().do_rollback(pooled)
+
+    def do_rollback_to_savepoint(self, connection: Any, name: str) -> None:
+        roll_back = functools.partial(super().do_rollback_to_savepoint, connection, name)
+        if membership := membership_of(connection.connection):
+            membership.roll_back_to_savepoint(roll_back)
+        else:
+            roll_back()
+
+    def do_execute(self, cursor: Any, statement: str, parameters: Any, context: Any = None) -> None:
+        self._run(context, super().do_execute, cursor, statement, parameters)
+
+    def do_executemany(self, cursor: Any, statement: str, parameters: Any,
+                       context: Any = None) -> None:
+        self._run(context, super().do_executemany, cursor, statement, parameters)
+
+    def do_execute_no_params(self, cursor: Any, statement: str, context: Any = None) -> None:
+        self._run(context, super().do_execute_no_params, cursor, statement)
+
+    def _run(self, context: Any, execute: Callable[..., None], cursor: Any, sql: str,
+             *parameters: Any) -> None:
+        membership = context and membership_of(context.root_connection.connection)
+        unit = running.unit() or running.starter()
+        if unit is not None and not unit.shared.test_mode and not (
+                membership and membership.unit is unit):
+            raise unit.refuse(
+                f"{self.assent_resource}: this connection is not part of the running Assent "
+                "transaction: use a Session of assent.sqlalchemy.session_class that begins inside "
+                "the block, or `with assent.detached():` for independent work")
+        if membership:
+            membership.run(sql, functools.partial(execute, cursor, sql, *parameters, context))
+        else:
+            execute(cursor, sql, *parameters, context)
+
+
+@functools.cache
+def _extended(base: type) -> Any:
+    return type(base.__name__, (ScopeDialect, base), {"supports_statement_cache": True})
+
+
+class Selector(DefaultDialect):  # type: ignore[misc]
+    """The entry point for the drivers whose name has the prefix."""
+
+    @classmethod
+    def get_dialect_cls(cls, url: Any) -> Any:
+        return _extended(_without_prefix(url).get_dialect())
+
+    @classmethod
+    def get_async_dialect_cls(cls, url: Any) -> Any:
+        return _extended(_without_prefix(url).get_dialect().get_async_dialect_cls(url))
+
+
+def _without_prefix(url: Any) -> Any:
+    return url.set(drivername=url.drivername.replace(f"+{_PREFIX}", "+"))
+
+
+class Plugin(CreateEnginePlugin):  # type: ignore[misc]
+    def __init__(self, url: Any, kwargs: Dict[str, Any]) -> None:
+        require_version()
+        self._resource = kwargs.pop("assent_resource", None)
+        self._drivername: str = url.drivername
+        if not (isinstance(self._resource, str) and self._resource):
+            raise InvalidArgument(f"assent_resource is {self._resource!r}: pass the name from the "
+                                  "agent's configuration to create_engine")
+
+    def update_url(self, url: Any) -> Any:
+        backend = url.get_backend_name()
+        if backend not in ("postgresql", "mysql", "mariadb"):
+            return url  # Sessions accept such an engine only in test mode.
+        driver = _PREFIX + url.get_driver_name()
+        registry.register(f"{backend}.{driver}", __name__, Selector.__name__)
+        return url.set(drivername=f"{backend}+{driver}")
+
+    def engine_created(self, engine: Any) -> None:
+        engine.url = engine.url.set(drivername=self._drivername)
+        if isinstance(engine.dialect, ScopeDialect):
+            engine.dialect.assent_resource = self._resource
+            event.listen(engine, "reset", _on_reset)
+            event.listen(engine, "checkin", _on_checkin)
+
+
+def require_version() -> None:
+    if not hasattr(DefaultDialect, "detect_autocommit_setting"):
+        raise InvalidArgument("this version of SQLAlchemy is too old: install 2.0.43 or later, or "
+                              "use assent.sqlalchemy.register")
+
+
+def _on_reset(_connection: Any, record: Any, state: Any) -> None:
+    """The pool would fail to restore the isolation level of a closed connection."""
+    membership = record and record.info.get(KEY)
+    if membership and membership.discarded and state.asyncio_safe:
+        record.invalidate()
+
+
+def _on_checkin(_connection: Any, record: Any) -> None:
+    membership = record.info.pop(KEY, None)
+    if membership and not membership.reusable:
+        membership.lose()
+        record.invalidate()

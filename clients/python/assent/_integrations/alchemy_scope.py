@@ -1,0 +1,346 @@
+"""The two scopes of a Session's transaction: its own, or a block or join that surrounds it."""
+import asyncio
+import functools
+import weakref
+from contextlib import suppress
+from typing import Any, Collection, Coroutine, Dict, List, Optional, TypeVar
+
+from sqlalchemy import util
+from sqlalchemy.engine import Connection
+
+from .._branch.scope import detached
+from .._drivers.database_errors import branch_failure, database_cause
+from .._transaction.unit import Unit
+from .._transport.io import finish
+from .._values import private
+from .._values.log import log
+from ..errors import Aborted, AtomicityViolated, InvalidArgument, OutcomeUnknown
+from ..outcome import BranchCause
+from .alchemy_errors import as_sqlalchemy_error, translating
+from .alchemy_member import Membership, Pooled
+from .alchemy_solo import Solo
+
+T = TypeVar("T")
+_await = getattr(util, "await_", None) or util.await_only
+
+
+def _check_fit(unit: Unit, bind: Any) -> None:
+    if bind.dialect.is_async and unit.shared.io.blocks:
+        raise unit.refuse("an AsyncEngine needs assent.AsyncClient")
+    if not (bind.dialect.is_async or unit.shared.io.blocks) and (
+            private.running_loop() or not unit.scoped):
+        raise unit.refuse("a blocking Engine needs assent.Client. In a block of AsyncClient, use "
+                          "it from a thread, such as that of asyncio.to_thread")
+
+
+class Settings:
+    """The arguments of session_class."""
+
+    def __init__(self, client: Any, independent: Collection[Any], early_hooks: bool,
+                 options: Dict[str, Any]) -> None:
+        self.transaction = functools.partial(client.transaction, local_first=True, **options)
+        self.needs_unit = bool(options["timeout"] or options["isolation"])
+        self.blocks: bool = client._shared.io.blocks
+        self.test_mode: bool = client._shared.test_mode
+        self.independent = {engine.dialect for engine in independent}
+        self.early_hooks = early_hooks
+        self.transaction()  # Checks the options, and begins nothing.
+
+
+class OwnScope:
+    """The Session's commit is the global one. In test mode it has no members, and SQLAlchemy
+    commits its connections."""
+
+    def __init__(self, settings: Settings) -> None:
+        self.test_mode = settings.test_mode
+        self._settings = settings
+        self._ended = False
+        self._begun = False
+        self._exposed = False
+        self._solo: Optional[Solo] = None
+        self._memberships: List[Membership] = []
+        self._transaction: Any = None
+
+    @property
+    def unit(self) -> Unit:
+        if self._transaction is None:
+            self._transaction = self._settings.transaction()
+            self._transaction._core.scoped = False  # It belongs to the Session, not to the caller.
+        unit: Unit = self._transaction._core
+        return unit
+
+    def wait(self, step: Coroutine[Any, Any, T]) -> T:
+        result: T = finish(step) if self._settings.blocks else _await(step)
+        return result
+
+    def _begin(self) -> None:
+        if self._ended:
+            raise InvalidArgument("the Session's transaction has ended: begin another")
+        if self._begun:
+            return
+        solo, unit = self._solo, self.unit
+        self._begun, self._solo = True, None
+        first = None if solo is None or solo.lost else solo.hand_over(unit)
+        self._memberships += filter(None, [first])
+        with translating([]):
+            self.wait(unit.begin(self._transaction, in_block=False))
+        with unit.working():
+            if solo is not None and solo.lost:
+                raise InvalidArgument("a connection of the Session was lost: call rollback()")
+            if solo is not None and solo.restarted:
+                raise AtomicityViolated("COMMIT or ROLLBACK in SQL text has ended the transaction "
+                                        "of the first database: check its data")
+            if first is not None:
+                first.begin()
+
+    def add(self, connection: Any) -> None:
+        pooled, settings = Pooled(connection), self._settings
+        if not (self._begun or self._ended or self._solo or self._memberships or
+                settings.needs_unit or settings.blocks == pooled.dialect.is_async or
+                pooled.autocommits()):
+            self._solo = Solo(self, pooled)
+            return
+        # From here on, a failure prevents the use of the connection.
+        membership = Membership(self, self.unit, pooled)
+        self._memberships.append(membership)
+        if self._solo is None:
+            _check_fit(self.unit, connection)
+        self._begin()
+        _check_fit(self.unit, connection)
+        membership.begin()
+
+    def refuse(self, why: str) -> InvalidArgument:
+        if self._solo is not None:
+            self._begin()
+        return self.unit.refuse(why)
+
+    def expose(self) -> Any:
+        if not self._exposed:
+            self._begin()
+            self._exposed = True
+            self.unit.bindings.append(self)
+        return self._transaction
+
+    async def flush(self) -> None:
+        if not self._ended:
+            raise InvalidArgument("the transaction belongs to a Session: call its commit()")
+
+    async def release(self, kept: bool) -> None:
+        pass
+
+    def on_commit(self) -> None:
+        """The first connection that SQLAlchemy commits ends the scope for all of them."""
+        if self._ended:
+            return
+        if not (self._begun or self._memberships):
+            self._ended = True
+            if self._solo is not None:
+                self._solo.commit()
+            return
+        try:
+            self._commit()
+        except (Aborted, OutcomeUnknown) as error:
+            cause, dialects = database_cause(error), [one.dialect for one in self._memberships]
+            if self.unit.local and len(dialects) == 1 and isinstance(
+                    cause, dialects[0].loaded_dbapi.Error):
+                raise cause from None  # SQLAlchemy handles it as it does without Assent.
+            if isinstance(error, OutcomeUnknown):
+                raise
+            converted = as_sqlalchemy_error(error, dialects)
+            raise converted from converted.__cause__
+
+    def _commit(self) -> None:
+        self._ended = True
+        try:
+            try:
+                for one in self._memberships:
+                    one.adopt()
+                # Without Assent, such a commit() returns normally too.
+                lost = self.unit.local and not self.unit.failed and any(
+                    one.has_failed() for one in self._memberships)
+            except BaseException:
+                self.wait(self.unit.rollback())
+                raise
+            self.wait(self.unit.rollback() if lost else self.unit.commit())
+        finally:
+            self._settle()
+
+    def on_rollback(self) -> None:
+        if not self._ended:
+            self._ended = True
+            try:
+                if self._begun:
+                    self.wait(self.unit.rollback())
+                elif self._solo is not None:
+                    self._solo.roll_back()
+            finally:
+                self._settle()
+
+    def _settle(self) -> None:
+        for one in self._memberships:
+            one.settle(may_be_dirty=self._exposed)
+
+
+class _Shared:
+    """A connection that the sessions of a block use one after another."""
+
+    def __init__(self, bind: Any) -> None:
+        self.bind = bind
+        self.user: Any = None
+        self.connection: Any = None
+        self.transaction: Any = None
+        self.membership: Optional[Membership] = None
+
+
+class OuterScope:
+    """Each transaction of a Session is a savepoint on a connection that the unit holds. Separate
+    connections would not see the work of earlier commit() calls, and would wait for its locks."""
+
+    def __init__(self, unit: Unit) -> None:
+        self.unit = unit
+        self.test_mode = unit.shared.test_mode
+        self.refuse = unit.refuse
+        self.sessions: "weakref.WeakSet[Any]" = weakref.WeakSet()
+        self.open: Dict[Any, bool] = {}  # Sessions in a transaction, and whether it is asyncio's.
+        self._loop = unit.owner.get_loop() if isinstance(unit.owner, asyncio.Task) else None
+        self._shared: Dict[Any, _Shared] = {}  # By dialect, which identifies an engine.
+
+    @classmethod
+    def of(cls, unit: Unit) -> "OuterScope":
+        new = cls(unit)
+        if not any(isinstance(one, cls) for one in unit.bindings) and not unit.sealed:
+            unit.bindings.append(new)
+        # If two threads have both appended one, both use the first.
+        return next((one for one in unit.bindings if isinstance(one, cls)), new)
+
+    def wait(self, step: Coroutine[Any, Any, T]) -> T:
+        if self.unit.shared.io.blocks:
+            return finish(step)
+        if self._loop is not None and private.running_loop() is None:
+            return asyncio.run_coroutine_threadsafe(step, self._loop).result()
+        result: T = _await(step)
+        return result
+
+    def check_open(self) -> None:
+        with translating(list(self._shared)):
+            self.unit.check_open()
+
+    def holds(self, bind: Any) -> bool:
+        return any(bind is one.connection for one in list(self._shared.values()))
+
+    def connection(self, session: Any, bind: Any) -> Any:
+        self.check_open()
+        _check_fit(self.unit, bind)
+        new = _Shared(bind)
+        shared = self._shared.setdefault(bind.dialect, new)
+        if shared is new:
+            shared.user = session
+            self._connect(shared)
+        elif shared.user is not session:
+            self.claim(session, bind)
+        wanted = {**bind.get_execution_options(), **getattr(session, "execution_options", {})}
+        found = {**shared.connection.get_execution_options()}
+        if found not in (wanted, {**bind.get_execution_options()}):
+            raise self.unit.refuse(
+                f"the execution options {wanted} differ from {found}, which the transaction's "
+                f"connection to {bind.engine.url!r} has: set them on each statement")
+        return shared.connection
+
+    def claim(self, session: Any, bind: Any) -> None:
+        """The rollback of one Session's savepoint would undo the work of the other."""
+        shared = self._shared[bind.dialect]
+        user = shared.user
+        if shared.connection is None or user not in (None, session) and user.in_transaction():
+            raise self.unit.refuse(
+                f"two Sessions have a transaction on {bind.engine.url!r} at the same time: inside "
+                "an Assent block or join, commit or close one before the other begins")
+        shared.user = session
+
+    def leave(self, session: Any) -> None:
+        self.open.pop(session, None)
+        for shared in self._connected():
+            if shared.user is session:
+                shared.user = None
+
+    def _connect(self, shared: _Shared) -> None:
+        bind, connection = shared.bind, None
+        try:
+            with detached():  # For the statements that initialize a connection.
+                connection = bind if isinstance(bind, Connection) else bind.connect()
+                shared.transaction = _begin(connection)
+            if not self.unit.shared.test_mode:
+                shared.membership = Membership(self, self.unit, Pooled(connection))
+                shared.membership.begin()
+        except BaseException:
+            del self._shared[bind.dialect]
+            if connection is not None and connection is not bind:
+                connection.close()
+            raise
+        shared.connection = connection
+
+    def on_commit(self) -> None:
+        raise self.unit.refuse("commit() was called on a Connection of the transaction: call it on "
+                               "the Session")
+
+    def on_rollback(self) -> None:
+        self.unit.refuse("rollback() or close() was called on a Connection of the transaction: "
+                         "call it on the Session")
+
+    async def _call(self, asynchronous: bool, function: Any, *arguments: Any) -> Any:
+        if asynchronous:
+            return await util.greenlet_spawn(function, *arguments)
+        return await self.unit.shared.io.outside(function, *arguments)
+
+    async def flush(self) -> None:
+        if self.open:
+            raise InvalidArgument("a Session is still in a transaction: call its commit(), "
+                                  "rollback() or close() before the end of the block")
+        for shared in self._connected():
+            asynchronous, membership = shared.bind.dialect.is_async, shared.membership
+            if membership is None:  # Test mode.
+                await self._call(asynchronous, shared.transaction.commit)
+            elif asynchronous and await self._call(asynchronous, membership.has_failed):
+                raise branch_failure(membership.resource, "a statement has failed, and was not "
+                                     "rolled back", BranchCause.TRANSACTION_FAILED)
+
+    def _connected(self) -> List[_Shared]:
+        return [one for one in list(self._shared.values()) if one.connection is not None]
+
+    async def release(self, kept: bool) -> None:
+        busy = [one for one in self._connected() if one.membership and one.membership.running]
+        for session, asynchronous in list(self.open.items()):
+            if not any(one.user is session for one in busy):
+                with suppress(Exception):  # Another task may be using it.
+                    await self._call(asynchronous, session.rollback)
+        for session in list(self.sessions) if not kept else ():
+            if not session.in_transaction():
+                session.expire_all()  # Its commit() did not last.
+        # Closing a connection during a statement can crash its driver. The garbage collector
+        # returns it to the pool, which discards it.
+        for shared in self._connected():
+            try:
+                if shared not in busy:
+                    await self._call(shared.bind.dialect.is_async, _close, shared)
+            except Exception:
+                log.exception("transaction %s: a connection could not be closed", self.unit.gtrid)
+        self._shared.clear()
+
+
+def _begin(connection: Any) -> Any:
+    """Only in test mode can the connection be in a transaction already, or belong to SQLite."""
+    nested = connection.in_transaction()
+    root = None if nested else connection.begin()
+    # Python's SQLite driver sends no BEGIN before a savepoint, whose release would then commit.
+    if connection.dialect.name == "sqlite" and not (
+            connection.connection.driver_connection.in_transaction):
+        connection.exec_driver_sql("BEGIN")
+    return connection.begin_nested() if nested else root
+
+
+def _close(shared: _Shared) -> None:
+    if shared.membership is not None:
+        shared.membership.settle(may_be_dirty=False)
+    if shared.connection is not shared.bind:
+        shared.connection.close()
+    elif shared.transaction.is_active:
+        shared.transaction.rollback()

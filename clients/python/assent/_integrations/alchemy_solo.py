@@ -1,0 +1,79 @@
+"""The only connection of a Session's transaction. Most transactions stay on one database, and a
+unit would cost them as much time as their statements."""
+from contextlib import suppress
+from typing import Callable
+
+from .._drivers.local import new_local_name, xa_id
+from .._transaction.unit import Unit
+from .alchemy_member import KEY, Membership, Pooled, Scope
+
+_IDLE = 0  # PGTransactionStatusType
+
+
+class Solo:
+    """It stands in for a Membership. Its errors are the driver's."""
+
+    unit = None
+    discarded = reusable = False
+
+    def __init__(self, scope: Scope, pooled: Pooled) -> None:
+        self.scope = scope
+        self.lost = False
+        self.restarted = False  # SQL text has ended its transaction.
+        self._pooled = pooled
+        self._postgresql: bool = pooled.dialect.name == "postgresql"
+        self._local_name = self._xid = ""
+        self._last_failed = False
+        pooled.info[KEY] = self
+
+    def run(self, _sql: str, execute: Callable[[], None]) -> None:
+        if not (self._postgresql or self._xid):
+            name = new_local_name()
+            xid = xa_id(name, self._pooled.dialect.assent_resource)
+            self._pooled.send(f"XA START {xid}")
+            self._local_name, self._xid = name, xid
+        self._last_failed = True
+        execute()
+        self._last_failed = False
+        if self._postgresql:
+            self.restarted |= self._is_idle()
+
+    def _is_idle(self) -> bool:
+        driver = self._pooled.driver
+        if self._pooled.dialect.driver == "asyncpg":
+            return not driver.is_in_transaction()
+        return bool(driver.info.transaction_status == _IDLE)
+
+    def roll_back_to_savepoint(self, roll_back: Callable[[], None]) -> None:
+        roll_back()
+
+    def lose(self) -> None:
+        self.lost = True
+
+    def commit(self) -> None:
+        if not self._xid:
+            del self._pooled.info[KEY]
+            self._pooled.dbapi.commit()
+            return
+        try:
+            self._pooled.send(f"XA END {self._xid}")
+            self._pooled.send(f"XA COMMIT {self._xid} ONE PHASE")
+        except Exception:
+            with suppress(Exception):  # The pool then discards the connection.
+                self.roll_back()
+            raise
+        del self._pooled.info[KEY]
+
+    def roll_back(self) -> None:
+        if self.lost:
+            return
+        if self._xid:
+            with suppress(Exception):  # It fails in a deadlock victim.
+                self._pooled.send(f"XA END {self._xid}")
+            self._pooled.send(f"XA ROLLBACK {self._xid}")
+        else:
+            self._pooled.dbapi.rollback()
+        del self._pooled.info[KEY]
+
+    def hand_over(self, unit: Unit) -> Membership:
+        return Membership(self.scope, unit, self._pooled, self._local_name, self._last_failed)
