@@ -3,6 +3,7 @@ package assent
 import (
 	"context"
 	"fmt"
+	"time"
 
 	pb "assent.example/assent.git/clients/go/assentv1"
 	"assent.example/assent.git/clients/go/internal/transport"
@@ -20,6 +21,11 @@ func (t *attempt) begin() error {
 	if err := t.caller.Err(); err != nil {
 		return &AbortError{Cause: CauseClientRollback, Message: err.Error(), Err: err}
 	}
+	if t.client.config.TestMode && !t.isSnapshot() {
+		return t.beginInTestMode()
+	} else if t.options.beginsLocally() {
+		return t.beginLocal()
+	}
 	// Transactions that wait for each other's pools must not wait forever.
 	ctx, cancel := context.WithTimeout(t.caller, t.options.timeoutOrDefault())
 	defer cancel()
@@ -33,7 +39,7 @@ func (t *attempt) begin() error {
 	}
 	if reply == nil {
 		var err error
-		if reply, err = t.sendBegin(); err != nil {
+		if reply, err = t.sendBegin(t.caller, t.client.config.Timeouts.Begin); err != nil {
 			return err
 		}
 	}
@@ -66,10 +72,10 @@ func (t *attempt) plan() {
 	}
 }
 
-func (t *attempt) sendBegin() (*pb.BeginReply, error) {
-	ctx, reply := t.options.traced(t.caller), &pb.BeginReply{}
+func (t *attempt) sendBegin(ctx context.Context, retryFor time.Duration) (*pb.BeginReply, error) {
+	ctx, reply := t.options.traced(ctx), &pb.BeginReply{}
 	call := transport.Call{Method: "TransactionService/Begin", Request: t.request, Reply: reply, Group: transport.AnyGroup,
-		RetryFor: t.client.config.Timeouts.Begin, RetryIf: transport.Transient}
+		RetryFor: retryFor, RetryIf: transport.Transient}
 	if t.isSnapshot() {
 		call.Group = transport.FirstGroup
 	}
@@ -77,7 +83,11 @@ func (t *attempt) sendBegin() (*pb.BeginReply, error) {
 	if t.options.traceParent != "" {
 		call.Options = []grpc.CallOption{grpc.Header(&header)}
 	}
-	if failure := t.client.coordinators.Do(ctx, call); failure != nil {
+	failure := t.client.coordinators.Do(ctx, call)
+	if failure == nil || failure.Cause == nil { // Otherwise the caller has stopped waiting.
+		t.client.outage.Note(failure == nil || !transport.Transient(failure) || failure.Code == codes.ResourceExhausted)
+	}
+	if failure != nil {
 		if t.isSnapshot() && failure.Code == codes.FailedPrecondition { // A stuck branch prevents it.
 			return nil, unavailable("", failure, true)
 		}
@@ -87,15 +97,17 @@ func (t *attempt) sendBegin() (*pb.BeginReply, error) {
 		return nil, alreadyCommitted(t.options.key, reply.Gtrid)
 	}
 	if values := header.Get(traceParentKey); len(values) > 0 {
+		t.mu.Lock()
 		t.traceParent = values[0]
+		t.mu.Unlock()
 	}
 	return reply, nil
 }
 
 func (t *attempt) adopt(reply *pb.BeginReply) error {
 	o := t.options
-	t.gtrid, t.token = reply.Gtrid, reply.Token
-	t.activate(reply.RemainingMs)
+	t.identify(reply.Gtrid, reply.Token)
+	t.activate(time.Now().Add(timing.FromMs(reply.RemainingMs)))
 	if reply.OnePhase {
 		t.localCommit = pb.LocalCommit_LOCAL_COMMIT_NEVER
 	}

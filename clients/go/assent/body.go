@@ -8,6 +8,7 @@ import (
 
 	pb "assent.example/assent.git/clients/go/assentv1"
 	"assent.example/assent.git/clients/go/internal/branch/own"
+	"assent.example/assent.git/clients/go/internal/values"
 )
 
 // setback says why the work of a transaction or join must not count.
@@ -41,14 +42,18 @@ func (tx *Tx) seal(returned error) *setback {
 	running, failed := tx.calls.Seal()
 	if running {
 		if failed == nil && returned == nil {
-			failed = newAbort(tx.gtrid, &pb.Abort{Cause: pb.AbortCause_ABORT_CAUSE_CLIENT_ROLLBACK,
+			failed = newAbort(tx.id(), &pb.Abort{Cause: pb.AbortCause_ABORT_CAUSE_CLIENT_ROLLBACK,
 				BranchCause: pb.BranchCause_BRANCH_CAUSE_STATEMENT_RUNNING, Message: "its function returned while " +
 					"a call was running or rows were open: wait for all goroutines, and close all rows"})
 		}
 		tx.interruptCalls()
 	}
+	if branch := tx.openTx(); branch != nil && returned == nil && failed == nil {
+		failed = values.Invalid("%s: the function returned while a sql.Tx was open: commit it, and wait for all goroutines",
+			branch.Source.Resource)
+	}
 	if returned == nil && failed == nil && tx.ownFailure(nil) == nil {
-		if time.Now().Before(tx.deadline) {
+		if tx.deadline.IsZero() || time.Now().Before(tx.deadline) {
 			return nil
 		}
 		failed = tx.deadlinePassed()
@@ -119,11 +124,11 @@ func (tx *Tx) localCause(s *setback) *AbortError {
 	case errors.As(s.returned, &undone) && undone.abort.GTRID == tx.gtrid:
 		e, first = *undone.abort, undone
 	}
-	e.GTRID, e.Err, e.first = tx.gtrid, first, tx.caller.Err()
+	e.GTRID, e.local, e.Err, e.first = tx.gtrid, tx.isLocal(), first, tx.caller.Err()
 	if s.returned == nil || s.returned == first || failure != nil && errors.Is(failure.Err, s.returned) {
 		return &e
 	}
-	prefix := (&AbortError{GTRID: tx.gtrid}).Error() // e has it too.
+	prefix := (&AbortError{GTRID: tx.gtrid, local: e.local}).Error() // e has it too.
 	message := strings.Replace(s.returned.Error(), prefix, "", 1)
 	if first != nil && !errors.Is(s.returned, first) && (failure == nil || !errors.Is(s.returned, failure.Err)) {
 		message += "; the first failure was: " + e.Message
@@ -143,7 +148,7 @@ func (tx *Tx) explain(s *setback, remote *pb.Abort) error {
 	// service has failed.
 	known := newAbort(tx.gtrid, remote)
 	tx.mu.Lock()
-	calledService := tx.exported && s.failed == nil && e.Cause == CauseClientRollback
+	calledService := tx.exported && (s.failed == nil || s.failed == own.ErrRolledBack) && e.Cause == CauseClientRollback
 	tx.mu.Unlock()
 	if known.Cause == CauseDeadlock || known.Cause == CauseSelfDeadlock ||
 		calledService && known.Cause != "" && known.Cause != CauseClientRollback {
@@ -154,8 +159,8 @@ func (tx *Tx) explain(s *setback, remote *pb.Abort) error {
 	for _, branch := range tx.own {
 		if branch.Escaped() {
 			return &Error{Kind: ErrAtomicityViolated, GTRID: tx.gtrid, Message: fmt.Sprintf(
-				"transaction %s was ended directly on the connection of %s. That database may have kept data, while "+
-					"the others were rolled back: check the data before you retry", tx.gtrid, branch.Source.Resource)}
+				"%v was ended directly on the connection of %s. That database may have kept data, while "+
+					"the others were rolled back: check the data before you retry", tx, branch.Source.Resource)}
 		}
 	}
 	// The function ran another transaction, which a retry could repeat.

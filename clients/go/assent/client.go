@@ -11,6 +11,7 @@ import (
 	"assent.example/assent.git/clients/go/internal/transport"
 	"assent.example/assent.git/clients/go/internal/values"
 	"assent.example/assent.git/clients/go/internal/values/timing"
+	"google.golang.org/grpc"
 )
 
 // callbackWaitMax is short, because the caller of a join may be waiting for this process to exit.
@@ -27,6 +28,8 @@ type Client struct {
 	reports       transaction.Reports
 	liveness      transaction.Liveness
 	joinCallbacks transaction.Pending
+	outage        transaction.Outage
+	testKeys      testKeys
 
 	background context.Context // Ends at Close.
 	stop       context.CancelFunc
@@ -40,6 +43,10 @@ type Client struct {
 func NewClient(config Config) (*Client, error) {
 	if err := config.complete(); err != nil {
 		return nil, err
+	}
+	if config.TestMode {
+		config.DialOptions = []grpc.DialOption{refuseCalls()}
+		config.Logger.Printf("assent: the test mode is on: transactions across databases or services are not atomic")
 	}
 	c := &Client{id: randomID(), config: config, intervals: timing.Default}
 	c.ahead.KeptFor = c.intervals.Ahead

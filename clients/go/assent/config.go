@@ -31,6 +31,11 @@ type Config struct {
 	TLS, AgentTLS *tls.Config
 	// OnePhase is the default of the option OnePhase.
 	OnePhase bool
+	// LocalFirst is the default of the option LocalFirst.
+	LocalFirst bool
+	// TestMode is for an application's unit tests. The client then uses no servers, and commits the databases of a
+	// transaction one after another, which is not atomic.
+	TestMode bool
 	Timeouts Timeouts
 	// Logger receives problems that no call can return. The default is log.Default().
 	Logger interface{ Printf(string, ...any) }

@@ -60,7 +60,7 @@ func (e *Error) Unwrap() error { return e.Err }
 
 // AbortError says that no database keeps any change of the transaction.
 type AbortError struct {
-	GTRID       string // Empty if no transaction was begun.
+	GTRID       string // Empty if no transaction was begun, or if it stayed local.
 	Cause       Cause
 	Resource    string // The resource that caused the abort, if any.
 	BranchCause BranchCause
@@ -75,10 +75,13 @@ type AbortError struct {
 	Err error
 
 	first error // The first failure, if the function returned another error.
+	local bool  // The transaction was not promoted.
 }
 
 func (e *AbortError) Error() string {
-	if e.GTRID == "" {
+	if e.local {
+		return "assent: the local transaction is aborted: " + e.Message
+	} else if e.GTRID == "" {
 		return "assent: no transaction was begun: " + e.Message
 	}
 	return fmt.Sprintf("assent: transaction %s is aborted: %s", e.GTRID, e.Message)
@@ -97,7 +100,7 @@ func (e *AbortError) SQLState() string { return sqlState(e.DatabaseCode) }
 // OutcomeUnknownError says that the transaction may have committed. Do not repeat its work; pass GTRID to
 // Client.Resolve, in any process.
 type OutcomeUnknownError struct {
-	GTRID   string // Empty if the reply to Client.Batch was lost.
+	GTRID   string // Empty if the reply to Client.Batch or to a local COMMIT was lost.
 	Message string
 	Err     error // The context's or the driver's error, if any.
 }

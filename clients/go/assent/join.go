@@ -11,6 +11,7 @@ import (
 	"assent.example/assent.git/clients/go/internal/branch/own"
 	"assent.example/assent.git/clients/go/internal/transaction"
 	"assent.example/assent.git/clients/go/internal/transport"
+	"assent.example/assent.git/clients/go/internal/values"
 	"assent.example/assent.git/clients/go/internal/values/timing"
 	"google.golang.org/grpc/codes"
 )
@@ -42,6 +43,11 @@ func (c *Client) JoinResult(ctx context.Context, header string, f func(*Tx) ([]b
 	if j.gtrid, j.token, err = transaction.ParseHeader(header); err != nil {
 		return nil, err
 	}
+	if c.config.TestMode {
+		return c.joinInTestMode(ctx, j.gtrid, o, f)
+	} else if strings.HasPrefix(j.gtrid, testPrefix) {
+		return nil, values.Invalid("the caller's client is in the test mode: set Config.TestMode in both services, or in neither")
+	}
 	if err := c.admit(ctx); err != nil {
 		return nil, err
 	}
@@ -67,7 +73,8 @@ func (j *join) run(f func(*Tx) ([]byte, error)) (result []byte, err error) {
 	case started.AlreadyFinished:
 		return started.Result, nil
 	}
-	j.activate(started.RemainingMs)
+	j.identify(j.gtrid, j.token)
+	j.activate(time.Now().Add(timing.FromMs(started.RemainingMs)))
 	defer j.release()
 	if err = j.connectDeclared(j.ctx); err == nil {
 		err = j.beginUnpooled()

@@ -32,6 +32,9 @@ func (tx *Tx) Lock(ctx context.Context, name string, options LockOptions) (uint6
 	if err := options.check(name); err != nil {
 		return 0, op.End(err)
 	}
+	if err := tx.promote(op.Context()); err != nil {
+		return 0, op.End(err)
+	}
 	tx.mu.Lock()
 	tx.locking = true
 	tx.mu.Unlock()

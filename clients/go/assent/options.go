@@ -16,7 +16,7 @@ const (
 	branchesMax     = 64
 )
 
-// Option configures Run, Join, Batch or Snapshot. A call refuses an option that does not apply to it.
+// Option configures Scope, Run, Join, Batch or Snapshot. A call refuses an option that does not apply to it.
 type Option struct {
 	name  string
 	calls callKind
@@ -30,21 +30,34 @@ const (
 	forJoin
 	forBatch
 	forSnapshot
+	forScope // Scope also takes the options of Run.
 )
 
 type options struct {
-	label, key, fingerprint, traceParent string
-	timeout, retryFor                    time.Duration
-	protocol                             pb.Protocol
-	isolation                            pb.TransactionIsolation
-	acknowledgement                      pb.Acknowledgement
-	onePhase, independent                bool
-	resources                            []string
-	sources                              []own.Source
+	label, key, fingerprint, traceParent              string
+	timeout, retryFor                                 time.Duration
+	protocol                                          pb.Protocol
+	isolation                                         pb.TransactionIsolation
+	acknowledgement                                   pb.Acknowledgement
+	onePhase, independent, localFirst, decideAtCommit bool
+	resources                                         []string
+	sources                                           []own.Source
 }
 
 func (c *Client) collect(ctx context.Context, call string, kind callKind, given []Option) (*options, error) {
-	o := &options{retryFor: defaultRetryFor, onePhase: c.config.OnePhase,
+	o, err := c.parse(call, kind, defaultRetryFor, given)
+	if err != nil {
+		return nil, err
+	}
+	if outer := running(ctx); outer != nil && kind&(forRun|forBatch) != 0 && !o.independent {
+		return nil, values.Invalid("%s would commit independently of %v, which its context carries: work in "+
+			"FromContext(ctx), or pass the option Independent", call, outer)
+	}
+	return o, nil
+}
+
+func (c *Client) parse(call string, kind callKind, retryFor time.Duration, given []Option) (*options, error) {
+	o := &options{retryFor: retryFor, onePhase: c.config.OnePhase, localFirst: c.config.LocalFirst && kind == forRun,
 		acknowledgement: pb.Acknowledgement_ACKNOWLEDGEMENT_APPLIED}
 	for _, option := range given {
 		if option.calls&kind == 0 {
@@ -53,10 +66,6 @@ func (c *Client) collect(ctx context.Context, call string, kind callKind, given 
 		if err := option.apply(o); err != nil {
 			return nil, err
 		}
-	}
-	if outer := FromContext(ctx); outer != nil && kind&(forRun|forBatch) != 0 && !o.independent && !outer.calls.Sealed() {
-		return nil, values.Invalid("%s would commit independently of transaction %s, which its context carries: work in "+
-			"FromContext(ctx), or pass the option Independent", call, outer.gtrid)
 	}
 	if o.protocol != pb.Protocol_PROTOCOL_UNSPECIFIED && len(o.sources) > 0 {
 		return nil, values.Invalid("ThreePhase does not support Using: run the statements with Tx.Exec")
@@ -152,6 +161,19 @@ func OnePhase(allowed bool) Option {
 	return set("OnePhase", forRun, func(o *options) { o.onePhase = allowed })
 }
 
+// LocalFirst begins the transaction as its database's own, without a coordinator or an agent. A second database,
+// a statement through an agent, a named lock, Tx.Header or Tx.GTRID promotes it to a global transaction. Until then
+// only an explicit Timeout limits it. IdempotencyKey, Serializable, ThreePhase and Resources override this option.
+func LocalFirst(enabled bool) Option {
+	return set("LocalFirst", forRun, func(o *options) { o.localFirst = enabled })
+}
+
+// DecideAtCommit ends a Scope at the Commit of its outermost sql.Tx, which then returns the outcome of the whole
+// transaction. Use it if code relies on that result, as the commit hooks of ent do. Later work fails with ErrTxDone.
+func DecideAtCommit() Option {
+	return set("DecideAtCommit", forScope, func(o *options) { o.decideAtCommit = true })
+}
+
 // ThreePhase lets a majority of the agents decide, even without coordinators.
 func ThreePhase() Option {
 	return set("ThreePhase", forRun|forBatch, func(o *options) { o.protocol = pb.Protocol_PROTOCOL_THREE_PHASE })
@@ -209,6 +231,11 @@ func checkResources(names ...string) error {
 		}
 	}
 	return nil
+}
+
+func (o *options) beginsLocally() bool {
+	return o.localFirst && o.key == "" && len(o.resources) == 0 && o.protocol == pb.Protocol_PROTOCOL_UNSPECIFIED &&
+		o.isolation == pb.TransactionIsolation_TRANSACTION_ISOLATION_UNSPECIFIED
 }
 
 func (o *options) timeoutOrDefault() time.Duration {

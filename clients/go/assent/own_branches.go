@@ -6,6 +6,7 @@ import (
 
 	pb "assent.example/assent.git/clients/go/assentv1"
 	"assent.example/assent.git/clients/go/internal/branch/own"
+	"assent.example/assent.git/clients/go/internal/branch/work"
 	"assent.example/assent.git/clients/go/internal/transport"
 	"assent.example/assent.git/clients/go/internal/values"
 )
@@ -25,20 +26,60 @@ func (h host) Enter(ctx context.Context, source own.Source, texts []string) (*ow
 	return call, err
 }
 
-func (h host) admit(ctx context.Context, source own.Source, texts []string) (*own.Call, error) {
+func (h host) WithBranch(ctx context.Context, source own.Source, f func(*own.Branch) error) error {
+	op, branch, err := h.take(ctx, source)
+	if err != nil {
+		return err
+	}
+	err = op.End(f(branch))
+	if failure, inDatabase := err.(*own.Failure); inDatabase {
+		abort := branchAbort(h.tx.id(), failure.Resource, failure.Cause, failure.Code, failure.Message)
+		abort.Err, abort.local = failure, h.tx.isLocal()
+		return abort
+	}
+	return err
+}
+
+func (h host) Committed() error {
+	tx := h.tx
+	tx.mu.Lock()
+	decides := tx.decideNow != nil && tx.openTx() == nil
+	tx.mu.Unlock()
+	if !decides {
+		return nil
+	}
+	return tx.decideNow()
+}
+
+func (h host) Fail(err error) { h.tx.calls.Fail(err) }
+
+func (h host) TestMode() bool { return h.tx.client.config.TestMode }
+
+// take starts an operation that has the turn of the source's branch.
+func (h host) take(ctx context.Context, source own.Source) (*work.Operation, *own.Branch, error) {
 	op, err := h.tx.start(ctx)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	branch, err := h.tx.ownBranch(source)
 	if err == nil {
 		err = op.Take(&branch.Turn, source.Resource)
 	}
-	if err == nil && !branch.Begun() {
-		err = h.tx.beginOwn(op.Context(), branch)
-	}
 	if err != nil {
-		return nil, op.End(err)
+		return nil, nil, op.End(err)
+	}
+	return op, branch, nil
+}
+
+func (h host) admit(ctx context.Context, source own.Source, texts []string) (*own.Call, error) {
+	op, branch, err := h.take(ctx, source)
+	if err != nil {
+		return nil, err
+	}
+	if !branch.Begun() {
+		if err := h.tx.beginOwn(op.Context(), branch); err != nil {
+			return nil, op.End(err)
+		}
 	}
 	call, err := branch.Admit(op, texts)
 	if err != nil {
@@ -51,6 +92,16 @@ func (h host) admit(ctx context.Context, source own.Source, texts []string) (*ow
 func (tx *Tx) findOwn(source own.Source) *own.Branch {
 	for _, branch := range tx.own {
 		if branch.Source.Resource == source.Resource && branch.Source.Origin == source.Origin {
+			return branch
+		}
+	}
+	return nil
+}
+
+// openTx returns a branch with an open sql.Tx, if there is one. It needs tx.mu while calls can start.
+func (tx *Tx) openTx() *own.Branch {
+	for _, branch := range tx.own {
+		if branch.HasOpenTx() {
 			return branch
 		}
 	}
@@ -77,7 +128,7 @@ func (tx *Tx) ownBranch(source own.Source) (*own.Branch, error) {
 		return nil, values.Invalid("%s: a snapshot reads only through the agents: use Tx.Query", source.Resource)
 	}
 	branch := own.NewBranch(source, own.Settings{Client: tx.client.id, Finisher: tx.finisher,
-		PrimaryCheck: tx.client.intervals.PrimaryCheck})
+		PrimaryCheck: tx.client.intervals.PrimaryCheck, TestMode: tx.client.config.TestMode})
 	tx.own = append(tx.own, branch)
 	return branch, nil
 }
@@ -86,8 +137,8 @@ func (tx *Tx) ownBranch(source own.Source) (*own.Branch, error) {
 func (tx *Tx) connectDeclared(ctx context.Context) error {
 	for _, source := range tx.options.sources {
 		branch, err := tx.ownBranch(source)
-		if err == nil && !branch.Connected() {
-			err = branch.Connect(ctx)
+		if err == nil {
+			err = branch.Connect(ctx, tx.promoter == nil)
 		}
 		if err != nil {
 			return err
@@ -111,12 +162,15 @@ func (tx *Tx) beginUnpooled() error {
 
 // beginOwn performs the steps that the branch still lacks.
 func (tx *Tx) beginOwn(ctx context.Context, branch *own.Branch) error {
+	if local, err := tx.staysLocal(ctx, branch); err != nil {
+		return err
+	} else if local {
+		return branch.BeginLocal(ctx)
+	}
 	ctx, cancel := context.WithDeadline(ctx, tx.deadline.Add(transport.DeadlineSlack)) // A pool may be exhausted.
 	defer cancel()
-	if !branch.Connected() {
-		if err := branch.Connect(ctx); err != nil {
-			return err
-		}
+	if err := branch.Connect(ctx, true); err != nil {
+		return err
 	}
 	if resource := branch.Source.Resource; branch.GID == "" {
 		var reply pb.EnlistReply
@@ -133,9 +187,10 @@ func (tx *Tx) beginOwn(ctx context.Context, branch *own.Branch) error {
 	return branch.Begin(ctx)
 }
 
+// usedOwn returns the registered branches that have begun.
 func (tx *Tx) usedOwn() (used []*own.Branch) {
 	for _, branch := range tx.own {
-		if branch.Used() {
+		if branch.Used() && !branch.Local() {
 			used = append(used, branch)
 		}
 	}
@@ -144,7 +199,8 @@ func (tx *Tx) usedOwn() (used []*own.Branch) {
 
 // prepareOwn returns the first failure.
 func (tx *Tx) prepareOwn() error {
-	for _, failure := range concurrently(tx.usedOwn(), func(b *own.Branch) *own.Failure { return b.Prepare(tx.preparing) }) {
+	branches := append(tx.usedOwn(), tx.localOwn()...)
+	for _, failure := range concurrently(branches, func(b *own.Branch) *own.Failure { return b.Prepare(tx.preparing) }) {
 		if failure != nil {
 			return failure
 		}
@@ -154,6 +210,9 @@ func (tx *Tx) prepareOwn() error {
 
 // endOwn runs a step that ends branches, even if the caller's context has ended.
 func (tx *Tx) endOwn(branches []*own.Branch, step func(*own.Branch, context.Context)) {
+	if len(branches) == 0 {
+		return
+	}
 	ctx, cancel := cleanupContext(tx.caller, tx.client.config.Timeouts.Rollback)
 	defer cancel()
 	concurrently(branches, func(b *own.Branch) bool {

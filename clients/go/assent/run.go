@@ -23,15 +23,22 @@ func (c *Client) Run(ctx context.Context, f func(*Tx) error, options ...Option) 
 	if err != nil {
 		return err
 	}
+	_, err = c.run(ctx, o, f)
+	return err
+}
+
+// run also returns the last attempt, if there was one.
+func (c *Client) run(ctx context.Context, o *options, f func(*Tx) error) (t *attempt, err error) {
 	if err := c.admit(ctx); err != nil {
-		return err
+		return nil, err
 	}
 	defer c.leave()
-	return retry(ctx, o.retryFor, func() (bool, error) {
-		t := &attempt{Tx: c.newTx(ctx, o, pb.Finisher_FINISHER_APP)}
+	err = retry(ctx, o.retryFor, func() (bool, error) {
+		t = &attempt{Tx: c.newTx(ctx, o, pb.Finisher_FINISHER_APP)}
 		err := t.run(f)
 		return err != nil && worthRetrying(err) && t.canReconnect(), err
 	})
+	return t, err
 }
 
 // Snapshot calls f in a read-only transaction that sees each other transaction in all of the resources or

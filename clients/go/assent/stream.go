@@ -50,7 +50,7 @@ func (b *agentBranch) stream(op *work.Operation, statement *pb.Statement) (drive
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		s.end(ErrTxDone)
-	})
+	}, nil)
 	return s, nil
 }
 

@@ -16,12 +16,14 @@ type attempt struct {
 	recurs  bool   // Commit should begin the next one.
 	// localCommit is UNSPECIFIED unless Begin has allowed one phase. It goes with every Commit and Rollback.
 	localCommit pb.LocalCommit
+	// unwrapped is the error of the function, or the driver's error of a local COMMIT.
+	unwrapped error
 }
 
 func (t *attempt) run(f func(*Tx) error) error {
-	defer func() { t.release() }()
+	defer t.release()
 	if err := t.begin(); err != nil {
-		if t.gtrid != "" {
+		if t.gtrid != "" || t.promoter != nil {
 			return t.abort(&setback{failed: err})
 		}
 		t.leaveOwnToAgents()
@@ -30,7 +32,16 @@ func (t *attempt) run(f func(*Tx) error) error {
 		}
 		return err
 	}
-	if s := t.runBody(f, t.abort); s != nil {
+	if t.options.decideAtCommit {
+		return t.runUntilCommit(f)
+	}
+	return t.end(t.runBody(f, t.abort))
+}
+
+// end takes the result of seal.
+func (t *attempt) end(s *setback) error {
+	if s != nil {
+		t.unwrapped = s.returned
 		return t.abort(s)
 	}
 	return t.commit()
@@ -50,6 +61,9 @@ func (t *attempt) canReconnect() bool {
 func (t *attempt) abort(s *setback) error {
 	t.endOwn(t.own, (*own.Branch).Abandon)
 	defer t.leaveOwnToAgents()
+	if t.isLocal() {
+		return t.explain(s, nil)
+	}
 	// Without a reply it aborts at its deadline. Only prepared branches would keep their locks until then.
 	retryFor := t.client.config.Timeouts.Rollback
 	for _, branch := range t.own {
@@ -69,6 +83,9 @@ func (t *attempt) abort(s *setback) error {
 }
 
 func (t *attempt) commit() error {
+	if t.isLocal() {
+		return t.commitLocal()
+	}
 	if t.options.key != "" && len(t.own) > 0 && len(t.usedOwn()) == 0 {
 		// The key is logged only if a branch is prepared.
 		if err := t.beginOwn(t.preparing, t.own[0]); err != nil {
@@ -139,6 +156,7 @@ func (t *attempt) decide(tickets []*pb.Ticket) error {
 // conclude ends the own branches as the reply to Commit says. ctx limits only the wait for the agents.
 func (t *attempt) conclude(ctx context.Context, tickets []*pb.Ticket, reply *pb.CommitReply, failure *transport.Failure) error {
 	if failure != nil {
+		t.endReadOnly(Unknown)
 		t.leaveOwnToAgents()
 		return t.report(Status{GTRID: t.gtrid}, outcomeUnknown(t.gtrid, failure.Message, nil))
 	}
@@ -150,6 +168,7 @@ func (t *attempt) conclude(ctx context.Context, tickets []*pb.Ticket, reply *pb.
 		}
 	}
 	status := statusOfCommit(t.gtrid, reply)
+	t.endReadOnly(status.Outcome)
 	switch status.Outcome {
 	case Committed:
 		status = t.commitOwn(status, tickets)

@@ -35,6 +35,11 @@ type Tx struct {
 	finisher pb.Finisher
 	calls    work.Set
 
+	promoter  *promoter    // Nil unless the transaction has begun locally.
+	testID    string       // Replaces gtrid in the test mode.
+	decideNow func() error // Set with DecideAtCommit.
+
+	// The promotion sets these. Read them after promote, or when no call is running.
 	gtrid, token, traceParent string
 	deadline                  time.Time
 	registered                map[string]*pb.RegisteredBranch // Agent-held branches of Begin.
@@ -42,7 +47,7 @@ type Tx struct {
 	caller    context.Context // As passed to Run or Join.
 	ctx       context.Context // For the application.
 	preparing context.Context // Ends a little after the other two.
-	release   func()
+	cleanups  []func()
 
 	mu        sync.Mutex
 	own       []*own.Branch
@@ -55,42 +60,66 @@ type Tx struct {
 }
 
 func (c *Client) newTx(ctx context.Context, o *options, finisher pb.Finisher) *Tx {
-	return &Tx{client: c, options: o, finisher: finisher, caller: ctx, release: func() {}}
+	return &Tx{client: c, options: o, finisher: finisher, caller: ctx}
 }
 
-// activate is called when the coordinator has accepted the transaction or join.
-func (tx *Tx) activate(remainingMs uint32) {
-	tx.deadline = time.Now().Add(timing.FromMs(remainingMs))
-	tx.status = Status{GTRID: tx.gtrid}
-	var cancel, cancelPreparing context.CancelFunc
-	tx.ctx, cancel = context.WithDeadline(context.WithValue(tx.caller, own.HostKey{}, host{tx}), tx.deadline)
-	tx.preparing, cancelPreparing = context.WithDeadline(timing.Detach(tx.caller), tx.deadline.Add(prepareGrace))
-	overdue := time.AfterFunc(time.Until(tx.deadline)+overdueGrace, func() {
-		tx.calls.Fail(tx.deadlinePassed())
-		tx.calls.Interrupt()
-	})
-	tx.release = func() {
-		overdue.Stop()
-		cancel()
-		cancelPreparing()
+// identify is called when the coordinator has accepted the transaction or join.
+func (tx *Tx) identify(gtrid, token string) {
+	tx.mu.Lock()
+	defer tx.mu.Unlock()
+	tx.gtrid, tx.token, tx.status = gtrid, token, Status{GTRID: gtrid}
+}
+
+// id returns gtrid to a goroutine that could run during the promotion.
+func (tx *Tx) id() string {
+	tx.mu.Lock()
+	defer tx.mu.Unlock()
+	return tx.gtrid
+}
+
+// activate makes the contexts. A local transaction may have no deadline.
+func (tx *Tx) activate(deadline time.Time) {
+	ctx := context.WithValue(tx.caller, own.HostKey{}, host{tx})
+	var cancel context.CancelFunc
+	preparing, cancelPreparing := context.WithCancel(timing.Detach(tx.caller))
+	if tx.preparing = preparing; deadline.IsZero() {
+		tx.ctx, cancel = context.WithCancel(ctx)
+	} else {
+		tx.ctx, cancel = context.WithDeadline(ctx, deadline)
+		tx.limit(deadline)
 	}
+	tx.cleanups = append(tx.cleanups, cancel, cancelPreparing)
 	if tx.caller.Done() == nil {
 		return
 	}
-	go func() {
-		select {
-		case <-tx.caller.Done():
-			tx.calls.Fail(tx.caller.Err())
-			tx.calls.Interrupt()
-			timing.Sleep(tx.preparing, prepareGrace)
-			cancelPreparing()
-		case <-tx.preparing.Done():
-		}
-	}()
+	tx.cleanups = append(tx.cleanups, timing.AfterDone(tx.caller, func() {
+		tx.calls.Fail(tx.caller.Err())
+		tx.calls.Interrupt()
+		timing.Sleep(preparing, prepareGrace)
+		cancelPreparing()
+	}))
+}
+
+// limit sets the deadline, once.
+func (tx *Tx) limit(deadline time.Time) {
+	overdue := time.AfterFunc(time.Until(deadline)+overdueGrace, func() {
+		tx.calls.Fail(tx.deadlinePassed())
+		tx.calls.Interrupt()
+	})
+	var cancel context.CancelFunc
+	tx.preparing, cancel = context.WithDeadline(tx.preparing, deadline.Add(prepareGrace))
+	tx.deadline, tx.cleanups = deadline, append(tx.cleanups, cancel, func() { overdue.Stop() })
+}
+
+// release ends the contexts and timers.
+func (tx *Tx) release() {
+	for _, cleanup := range tx.cleanups {
+		cleanup()
+	}
 }
 
 func (tx *Tx) deadlinePassed() error {
-	return newAbort(tx.gtrid, &pb.Abort{Cause: pb.AbortCause_ABORT_CAUSE_DEADLINE_PASSED,
+	return newAbort(tx.id(), &pb.Abort{Cause: pb.AbortCause_ABORT_CAUSE_DEADLINE_PASSED,
 		Message: "its function was still running at the deadline: do less work, or raise Timeout"})
 }
 
@@ -109,26 +138,51 @@ func (tx *Tx) Context() context.Context {
 	return tx.ctx
 }
 
-// GTRID returns the transaction's global id. Each attempt of Run has a new one.
-func (tx *Tx) GTRID() string { return tx.gtrid }
+// GTRID returns the transaction's global id. Each attempt of Run has a new one. It promotes a running
+// local transaction, and returns "" if no coordinator has begun one.
+func (tx *Tx) GTRID() string {
+	if tx.testID != "" {
+		return tx.testID
+	}
+	if tx.promoter != nil {
+		_ = tx.promote(tx.ctx) // A failure prevents the commit.
+	}
+	return tx.id()
+}
 
-// String keeps the transaction's token out of logs.
-func (tx *Tx) String() string { return "transaction " + tx.gtrid }
+// String keeps the transaction's token out of logs. It does not promote the transaction.
+func (tx *Tx) String() string {
+	if gtrid := tx.id(); gtrid != "" {
+		return "transaction " + gtrid
+	}
+	return "a local transaction"
+}
 
 // GoString does the same for %#v.
 func (tx *Tx) GoString() string { return tx.String() }
 
 // TraceParent returns the parent for the spans of the transaction's work, or "" if it is not traced.
-func (tx *Tx) TraceParent() string { return tx.traceParent }
+// A local transaction is not traced.
+func (tx *Tx) TraceParent() string {
+	tx.mu.Lock()
+	defer tx.mu.Unlock()
+	return tx.traceParent
+}
 
 // Header returns the value of HeaderName with which another service can join the transaction. Under an
-// access policy it contains a secret: keep it out of logs.
+// access policy it contains a secret: keep it out of logs. It promotes a local transaction.
 func (tx *Tx) Header() (string, error) {
 	op, err := tx.start(context.Background())
 	if err != nil {
 		return "", err
 	}
 	defer op.End(nil)
+	if tx.testID != "" {
+		return transaction.FormatHeader(tx.testID, "", tx.options.timeoutOrDefault()), nil
+	}
+	if err := tx.promote(op.Context()); err != nil {
+		return "", err
+	}
 	tx.mu.Lock()
 	defer tx.mu.Unlock()
 	tx.exported = true

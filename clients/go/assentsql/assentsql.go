@@ -1,4 +1,5 @@
 // Package assentsql runs the branches of Assent transactions on connections of database/sql.
+// OpenDB is the entry point for applications and ORMs.
 package assentsql
 
 import (
@@ -55,9 +56,7 @@ func native(call *own.Call) *sql.Conn { return call.Conn().(*drivers.SQL).Native
 
 // ExecContext is as in sql.Tx.
 func (h *Handle) ExecContext(ctx context.Context, query string, args ...any) (sql.Result, error) {
-	return h.exec(ctx, query, func(call *own.Call) (sql.Result, error) {
-		return native(call).ExecContext(call.Context(), query, args...)
-	})
+	return h.execText(ctx, query, args)
 }
 
 // QueryContext is as in sql.Tx. Close the rows before the next statement.
@@ -72,6 +71,20 @@ func (h *Handle) QueryRowContext(ctx context.Context, query string, args ...any)
 
 // PrepareContext is as in sql.Tx. The statement is closed at the end of the transaction.
 func (h *Handle) PrepareContext(ctx context.Context, query string) (*sql.Stmt, error) {
+	prepared, err := h.prepare(ctx, query)
+	if err != nil {
+		return nil, err
+	}
+	return sqlrows.Stmt(prepared.(*stmt))
+}
+
+// Savepoint calls f. If that returns an error, its statements on this database are undone, and the
+// transaction can still commit.
+func (h *Handle) Savepoint(ctx context.Context, f func() error) error {
+	return h.branch.Savepoint(ctx, f)
+}
+
+func (h *Handle) prepare(ctx context.Context, query string) (sessionStmt, error) {
 	call, err := h.branch.Enter(ctx, query)
 	if err != nil {
 		return nil, err
@@ -82,13 +95,13 @@ func (h *Handle) PrepareContext(ctx context.Context, query string) (*sql.Stmt, e
 	}
 	call.Prepared(prepared)
 	call.End(nil)
-	return sqlrows.Stmt(&stmt{h, query, prepared})
+	return &stmt{handle: h, query: query, native: prepared}, nil
 }
 
-// Savepoint calls f. If that returns an error, its statements on this database are undone, and the
-// transaction can still commit.
-func (h *Handle) Savepoint(ctx context.Context, f func() error) error {
-	return h.branch.Savepoint(ctx, f)
+func (h *Handle) execText(ctx context.Context, query string, args []any) (sql.Result, error) {
+	return h.exec(ctx, query, func(call *own.Call) (sql.Result, error) {
+		return native(call).ExecContext(call.Context(), query, args...)
+	})
 }
 
 func (h *Handle) exec(ctx context.Context, query string, run func(*own.Call) (sql.Result, error)) (sql.Result, error) {

@@ -12,18 +12,29 @@ import (
 
 // rows passes the driver's rows on, so that the branch sees their errors and their end.
 type rows struct {
-	guard   *own.Rows
-	native  *sql.Rows
-	columns []*sql.ColumnType
-	current []driver.Value // The values that Next has last returned.
-	nextSet bool           // native is already at the next result set.
+	guard          *own.Rows
+	native         cursor // Use it only within guard.Use.
+	columns        []*sql.ColumnType
+	current        []driver.Value // The values that Next has last returned.
+	values, fields []any          // For Scan. Each field points to a value.
+	nextSet        bool           // native is already at the next result set.
 }
 
 func newRows(call *own.Call, native *sql.Rows) *rows {
 	r := &rows{native: native}
 	r.columns, _ = native.ColumnTypes() // If that fails, so does Next.
-	r.guard = call.Rows(func() error { return drivers.CloseRows(native) })
+	r.guard = call.BufferableRows(func() error { return drivers.CloseRows(native) }, func() { r.native = newBuffer(native) })
 	return r
+}
+
+// plainRows passes on the result of a query outside Assent transactions.
+func plainRows(native *sql.Rows, err error) (driver.Rows, error) {
+	if err != nil {
+		return nil, err
+	}
+	r := &rows{native: native, guard: own.UnguardedRows(func() error { return drivers.CloseRows(native) })}
+	r.columns, _ = native.ColumnTypes()
+	return r, nil
 }
 
 func (r *rows) Next(dest []driver.Value) (err error) {
@@ -37,12 +48,12 @@ func (r *rows) Next(dest []driver.Value) (err error) {
 			r.nextSet = r.native.Err() == nil && r.native.NextResultSet()
 			return
 		}
-		values, fields := make([]any, len(dest)), make([]any, len(dest))
-		for i := range values {
-			fields[i] = &values[i]
+		if len(r.values) != len(dest) {
+			r.values = make([]any, len(dest))
+			r.fields = pointersTo(r.values)
 		}
-		err = r.native.Scan(fields...)
-		for i, value := range values {
+		err = r.native.Scan(r.fields...)
+		for i, value := range r.values {
 			dest[i] = value
 		}
 	})

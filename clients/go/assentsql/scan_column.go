@@ -15,7 +15,12 @@ import (
 // Since Go 1.27 a driver can scan into further types, as pgx does for arrays and ranges.
 var _ driver.RowsColumnScanner = (*rows)(nil)
 
-func (r *rows) NextRow() error { return r.Next(make([]driver.Value, len(r.columns))) }
+func (r *rows) NextRow() error {
+	if len(r.current) != len(r.columns) {
+		r.current = make([]driver.Value, len(r.columns))
+	}
+	return r.Next(r.current)
+}
 
 // ScanColumn asks the driver only where that can make a difference, because sql.Rows scans only whole rows.
 func (r *rows) ScanColumn(scan driver.ScanContext, index int, dest any) (err error) {
@@ -27,8 +32,15 @@ func (r *rows) ScanColumn(scan driver.ScanContext, index int, dest any) (err err
 		fields[i] = skippedColumn{}
 	}
 	fields[index] = dest
-	if !r.guard.Use(func() { err = r.native.Scan(fields...) }) {
+	buffered := false
+	if !r.guard.Use(func() {
+		if _, buffered = r.native.(*buffer); !buffered {
+			err = r.native.Scan(fields...)
+		}
+	}) {
 		return pgxrows.ClosedError(r.guard)
+	} else if buffered {
+		return sql.ConvertAssign(scan, dest, r.current[index])
 	}
 	if cause := errors.Unwrap(err); cause != nil {
 		return cause // database/sql adds the column's name again.

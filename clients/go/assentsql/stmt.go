@@ -14,6 +14,7 @@ type stmt struct {
 	handle *Handle
 	query  string
 	native *sql.Stmt
+	contextOnly
 }
 
 func arguments(values []driver.NamedValue) []any {
@@ -46,10 +47,13 @@ func (s *stmt) Close() error {
 	return call.End(call.Close(s.native))
 }
 
-func (s *stmt) NumInput() int { return -1 }
+// contextOnly completes driver.Stmt.
+type contextOnly struct{}
+
+func (contextOnly) NumInput() int { return -1 }
 
 // database/sql prefers the methods with a context.
 var errNoContext = errors.New("assent: a statement was executed without a context")
 
-func (s *stmt) Exec([]driver.Value) (driver.Result, error) { return nil, errNoContext }
-func (s *stmt) Query([]driver.Value) (driver.Rows, error)  { return nil, errNoContext }
+func (contextOnly) Exec([]driver.Value) (driver.Result, error) { return nil, errNoContext }
+func (contextOnly) Query([]driver.Value) (driver.Rows, error)  { return nil, errNoContext }

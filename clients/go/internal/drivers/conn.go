@@ -24,9 +24,13 @@ type Conn interface {
 
 // The values of Conn.Status that matter here.
 const (
-	StatusUnknown byte = 0
-	StatusIdle    byte = 'I'
+	StatusUnknown       byte = 0
+	StatusIdle          byte = 'I'
+	StatusInTransaction byte = 'T'
 )
+
+// StaleConnectionsMax limits how many idle connections of a pool are tried, if the server has closed them.
+const StaleConnectionsMax = 32
 
 const backendPIDQuery = "SELECT pg_backend_pid()"
 

@@ -3,6 +3,7 @@ package drivers
 import (
 	"context"
 	"reflect"
+	"sync"
 	"time"
 )
 
@@ -26,14 +27,38 @@ type Pgx struct {
 // pgxOf returns nil unless driverConn belongs to pgx's driver for database/sql.
 func pgxOf(driverConn any) *Pgx {
 	value := reflect.ValueOf(driverConn)
-	if value = result(value.MethodByName("Conn")); value.IsValid() {
-		if value = result(value.MethodByName("PgConn")); value.IsValid() {
+	if value = result(methodOf(value, "Conn")); value.IsValid() {
+		if value = result(methodOf(value, "PgConn")); value.IsValid() {
 			if wire, ok := value.Interface().(Wire); ok {
 				return &Pgx{Wire: wire}
 			}
 		}
 	}
 	return nil
+}
+
+type methodName struct {
+	receiver reflect.Type
+	name     string
+}
+
+var methodIndexes sync.Map // The index of each methodName, or -1.
+
+// methodOf is Value.MethodByName, which is too slow to call for each transaction.
+func methodOf(receiver reflect.Value, name string) reflect.Value {
+	key := methodName{receiver.Type(), name}
+	index, known := methodIndexes.Load(key)
+	if !known {
+		index = -1
+		if method, found := key.receiver.MethodByName(name); found {
+			index = method.Index
+		}
+		methodIndexes.Store(key, index)
+	}
+	if index == -1 {
+		return reflect.Value{}
+	}
+	return receiver.Method(index.(int))
 }
 
 // result calls a method that returns only a pointer. Otherwise, or if that is nil, it returns an invalid value.
@@ -63,8 +88,8 @@ func (c *Pgx) Exec(ctx context.Context, sql string) error {
 
 // Value calls PgConn.Exec(ctx, sql).ReadAll(), whose types differ between the versions.
 func (c *Pgx) Value(ctx context.Context, sql string) (string, error) {
-	reader := reflect.ValueOf(c.Wire).MethodByName("Exec").Call([]reflect.Value{reflect.ValueOf(ctx), reflect.ValueOf(sql)})[0]
-	returned := reader.MethodByName("ReadAll").Call(nil)
+	reader := methodOf(reflect.ValueOf(c.Wire), "Exec").Call([]reflect.Value{reflect.ValueOf(ctx), reflect.ValueOf(sql)})[0]
+	returned := methodOf(reader, "ReadAll").Call(nil)
 	if err, _ := returned[1].Interface().(error); err != nil || returned[0].Len() == 0 {
 		return "", err
 	}

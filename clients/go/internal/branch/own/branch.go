@@ -29,6 +29,7 @@ type Settings struct {
 	Client       uint64
 	Finisher     pb.Finisher
 	PrimaryCheck time.Duration
+	TestMode     bool
 }
 
 // Branch is an app-held branch. While the transaction accepts work, only the holder of Turn may use it.
@@ -48,7 +49,9 @@ type Branch struct {
 	state      state
 	guard      guard
 	vote       vote
-	used       bool // The branch was begun on the connection, or that was tried.
+	member     member
+	local      *localTx // Nil unless Local.
+	used       bool     // The branch was begun on the connection, or that was tried.
 	discarded  bool
 	escaped    bool
 	missing    bool
@@ -81,8 +84,27 @@ func (b *Branch) Escaped() bool { return b.escaped }
 // Missing reports whether Commit found that the server or another session had ended the prepared branch.
 func (b *Branch) Missing() bool { return b.missing }
 
-// Connect obtains and identifies the connection.
-func (b *Branch) Connect(ctx context.Context) error {
+// Connect obtains the connection, unless the branch has one. If identify is set, it also sets Held.
+func (b *Branch) Connect(ctx context.Context, identify bool) error {
+	if !b.Connected() {
+		if err := b.acquire(ctx); err != nil {
+			return err
+		}
+	}
+	if !identify || b.Held != nil {
+		return nil
+	}
+	if busy, err := b.inspect(ctx); busy ||
+		err != nil && drivers.Describe(err).Cause(dberrors.Statement) == pb.BranchCause_BRANCH_CAUSE_TRANSACTION_FAILED {
+		return b.refuseInTransaction()
+	} else if err != nil {
+		return b.failToBegin(ctx, err)
+	}
+	b.hold()
+	return nil
+}
+
+func (b *Branch) acquire(ctx context.Context) error {
 	conn, err := b.Source.Acquire(ctx)
 	if err != nil {
 		b.discarded = true
@@ -99,15 +121,12 @@ func (b *Branch) Connect(ctx context.Context) error {
 			"for each transaction and resource", b.Source.Resource)
 	}
 	b.state = taken
-	if busy, err := b.inspect(ctx); busy ||
-		err != nil && drivers.Describe(err).Cause(dberrors.Statement) == pb.BranchCause_BRANCH_CAUSE_TRANSACTION_FAILED {
-		return b.refuseInTransaction()
-	} else if err != nil {
-		return b.failToBegin(ctx, err)
-	}
+	return nil
+}
+
+func (b *Branch) hold() {
 	age := timing.Min(time.Since(b.session.identifiedAt), 1000*time.Hour).Truncate(time.Second)
 	b.Held = &pb.AppHeld{ConnectionId: b.session.ID, Finisher: b.settings.Finisher, AgeMs: timing.ToMs(age)}
-	return nil
 }
 
 // inspect identifies a new session, and reports whether it is in a PostgreSQL transaction, where BEGIN would
@@ -117,17 +136,24 @@ func (b *Branch) inspect(ctx context.Context) (busy bool, err error) {
 	if status != drivers.StatusUnknown && status != drivers.StatusIdle {
 		return true, nil
 	}
-	if b.session.ID == "" {
-		identity, err := b.conn.Identify(ctx)
-		if err != nil {
-			return false, err
-		}
-		b.session.Identity, b.session.identifiedAt = identity, time.Now()
+	if err := b.identifySession(ctx); err != nil {
+		return false, err
 	}
 	if b.session.PostgreSQL && status == drivers.StatusUnknown {
 		return drivers.ProbeTransaction(ctx, b.conn)
 	}
 	return false, nil
+}
+
+func (b *Branch) identifySession(ctx context.Context) error {
+	if b.session.ID != "" {
+		return nil
+	}
+	identity, err := b.conn.Identify(ctx)
+	if err == nil {
+		b.session.Identity, b.session.identifiedAt = identity, time.Now()
+	}
+	return err
 }
 
 func (b *Branch) refuseInTransaction() error {
@@ -142,15 +168,26 @@ func (b *Branch) refuseInTransaction() error {
 
 // Register takes the reply of Begin or Enlist.
 func (b *Branch) Register(gid, kind string, statements *pb.BranchStatements) error {
-	if (kind == "postgresql") != b.session.PostgreSQL {
-		return values.Invalid("%s is a %s resource, but its connection is to another kind of database: check the "+
-			"resource's name", b.Source.Resource, kind)
+	if err := b.checkKind(kind); err != nil {
+		return err
 	}
 	steps := statements.GetSteps()
 	if steps == nil && statements != nil {
 		steps = legacySteps(statements, b.session.PostgreSQL, b.Held.Mark)
 	}
-	if gid == "" || len(statements.GetBegin()) == 0 || len(statements.Prepare) == 0 || len(statements.Abandon) == 0 ||
+	return b.adopt(gid, statements, steps)
+}
+
+func (b *Branch) checkKind(kind string) error {
+	if (kind == "postgresql") != b.session.PostgreSQL {
+		return values.Invalid("%s is a %s resource, but its connection is to another kind of database: check the "+
+			"resource's name", b.Source.Resource, kind)
+	}
+	return nil
+}
+
+func (b *Branch) adopt(gid string, statements *pb.BranchStatements, steps *pb.BranchSteps) error {
+	if gid == "" || len(statements.GetBegin()) == 0 && !b.Local() || len(statements.Prepare) == 0 || len(statements.Abandon) == 0 ||
 		len(steps.Commit) == 0 || len(steps.Rollback) == 0 || b.session.PostgreSQL && steps.MarkerCheck == "" {
 		return fmt.Errorf("assent: %s: the server returned incomplete statements for the branch", b.Source.Resource)
 	}
@@ -164,7 +201,7 @@ func (b *Branch) Begin(ctx context.Context) error {
 	if err := b.checkAndMark(ctx); err != nil {
 		return b.failToBegin(ctx, err)
 	}
-	statements := append([]string{}, b.statements.Begin...)
+	statements := b.withMode(append([]string{}, b.statements.Begin...))
 	if b.steps.Marker != "" {
 		statements = append(statements, b.steps.Marker)
 	}
@@ -256,6 +293,9 @@ func (b *Branch) release() {
 
 func (b *Branch) discard() {
 	b.state, b.discarded = over, true
+	if b.Local() && b.local.driver != nil {
+		go b.local.driver.Rollback() // database/sql closes a connection only after its transaction.
+	}
 	b.conn.Discard()
 	sessions.put(b.key, false)
 }

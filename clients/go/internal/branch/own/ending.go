@@ -10,6 +10,9 @@ import (
 
 // Prepare returns why the branch cannot commit, if it cannot.
 func (b *Branch) Prepare(ctx context.Context) *Failure {
+	if b.Local() {
+		return b.checkStillReadOnly(ctx)
+	}
 	if failure := b.beforePrepare(ctx); failure != nil {
 		return failure
 	}
@@ -134,6 +137,9 @@ func (b *Branch) Abandon(ctx context.Context) {
 		b.discardAfterFailure()
 	default:
 		b.guard.closeStatements()
+		if b.Local() && b.conn.Status() == drivers.StatusIdle && !b.conn.Closed() {
+			b.escaped = true
+		}
 		if b.steps.MarkerCheck != "" && !b.escaped {
 			b.escaped = hasToken(b.conn.Exec(ctx, b.steps.MarkerCheck), b.steps.EndedToken)
 		}
@@ -148,6 +154,9 @@ func (b *Branch) Abandon(ctx context.Context) {
 // abandonWork returns the last statement's error: XA END fails in a deadlock victim, and XA ROLLBACK
 // then succeeds.
 func (b *Branch) abandonWork(ctx context.Context) (err error) {
+	if b.Local() && b.local.driver != nil {
+		return b.local.driver.Rollback()
+	}
 	for _, sql := range b.statements.Abandon {
 		err = b.conn.Exec(ctx, sql)
 	}

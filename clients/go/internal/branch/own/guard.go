@@ -6,6 +6,7 @@ import (
 	"io"
 	"sync/atomic"
 
+	pb "assent.example/assent.git/clients/go/assentv1"
 	"assent.example/assent.git/clients/go/internal/branch/sqltext"
 	"assent.example/assent.git/clients/go/internal/branch/work"
 	"assent.example/assent.git/clients/go/internal/drivers"
@@ -74,8 +75,7 @@ func (b *Branch) Admit(op *work.Operation, texts []string) (*Call, error) {
 	if b.session.PostgreSQL {
 		dialect = sqltext.PostgreSQL
 		if b.conn.Status() == drivers.StatusIdle { // The statement would commit independently.
-			b.escaped = true
-			return nil, values.Invalid("%s: the Assent transaction was ended on this connection", b.Source.Resource)
+			return nil, b.refuseEnded()
 		}
 	}
 	var commands []sqltext.Command
@@ -96,6 +96,22 @@ func (b *Branch) Admit(op *work.Operation, texts []string) (*Call, error) {
 	return &Call{branch: b, op: op, commands: commands}, nil
 }
 
+func (b *Branch) refuseEnded() error {
+	b.escaped = true
+	return values.Invalid("%s: the Assent transaction was ended on this connection", b.Source.Resource)
+}
+
+// survives reports whether the database's transaction can still commit after a failed statement. If MariaDB or
+// MySQL has rolled it back for another reason than these, XA END fails.
+func (b *Branch) survives(failure *Failure) bool {
+	if b.guard.broken {
+		return false
+	} else if b.session.PostgreSQL {
+		return b.conn.Status() == drivers.StatusInTransaction
+	}
+	return failure.Cause != pb.BranchCause_BRANCH_CAUSE_DEADLOCK && failure.Cause != pb.BranchCause_BRANCH_CAUSE_SERIALIZATION
+}
+
 // Call is one use of a branch's connection by the application.
 type Call struct {
 	branch   *Branch
@@ -103,6 +119,7 @@ type Call struct {
 	commands []sqltext.Command
 	ended    bool
 	hasRows  bool
+	tolerant bool // As in Handle.
 }
 
 // Context must be passed to the driver.
@@ -135,7 +152,12 @@ func (c *Call) End(err error) error {
 		if b.guard.failure != nil {
 			b.NoteRefusal()
 		}
-		b.guard.record(b.failure(c.Context(), dberrors.Statement, "a statement on its connection failed", drivers.DescribeCall(err)))
+		failure := b.failure(c.Context(), dberrors.Statement, "a statement on its connection failed", drivers.DescribeCall(err))
+		if !c.tolerant || !b.survives(failure) {
+			b.guard.record(failure)
+		} else if b.guard.failure == nil {
+			b.guard.lastFailure = failure
+		}
 	}
 	b.guard.track(c.commands, err == nil)
 	c.ended = true

@@ -17,12 +17,22 @@ type Source struct {
 	// Pooled is false if the application keeps the connection, and could use it directly.
 	Pooled  bool
 	Acquire func(context.Context) (drivers.Conn, error)
+	// InTestTransaction says that the connection is in a transaction of a test, so the branch is a savepoint.
+	InTestTransaction bool
 }
 
 // Host is a transaction, as the driver adapters see it.
 type Host interface {
 	// Enter starts a call on the source's branch, and begins that if necessary.
 	Enter(ctx context.Context, source Source, texts []string) (*Call, error)
+	// WithBranch calls f with the turn of the source's branch, which it does not begin. An error prevents the commit.
+	WithBranch(ctx context.Context, source Source, f func(*Branch) error) error
+	// Committed is called after the Commit of a sql.Tx. If that ends the transaction, it returns the result.
+	Committed() error
+	// Fail prevents the commit.
+	Fail(err error)
+	// TestMode is that of the client's configuration.
+	TestMode() bool
 }
 
 // HostKey is the context key of a Host.
@@ -30,14 +40,31 @@ type HostKey struct{}
 
 // Handle is what the handles of the adapters have in common.
 type Handle struct {
-	host   Host
-	source Source
+	host     Host
+	source   Source
+	tolerant bool
 }
 
 // NewHandle takes the context of a transaction.
 func NewHandle(txContext context.Context, source Source) Handle {
-	host, _ := txContext.Value(HostKey{}).(Host)
-	return Handle{host, source}
+	return Handle{host: HostOf(txContext), source: source}
+}
+
+// NewTolerantHandle returns a handle on which a failed statement has only the effect that it has in the database.
+func NewTolerantHandle(host Host, source Source) Handle { return Handle{host, source, true} }
+
+// HostOf returns nil if the context carries no transaction.
+func HostOf(ctx context.Context) Host {
+	host, _ := ctx.Value(HostKey{}).(Host)
+	return host
+}
+
+// Fail prevents the commit, and returns err.
+func (h Handle) Fail(err error) error {
+	if h.host != nil {
+		h.host.Fail(err)
+	}
+	return err
 }
 
 // Enter starts a call that sends these SQL texts. The caller must end it.
@@ -46,5 +73,9 @@ func (h Handle) Enter(ctx context.Context, texts ...string) (*Call, error) {
 		return nil, values.Invalid("%s: the transaction is nil: use the one of Run or Join. FromContext returns nil "+
 			"for a request without the header assent-transaction", h.source.Resource)
 	}
-	return h.host.Enter(ctx, h.source, texts)
+	call, err := h.host.Enter(ctx, h.source, texts)
+	if err == nil {
+		call.tolerant = h.tolerant
+	}
+	return call, err
 }

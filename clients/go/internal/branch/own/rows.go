@@ -10,18 +10,37 @@ import (
 // the driver's rows from another goroutine, so every use of those must go through Use.
 type Rows struct {
 	mu    sync.Mutex
-	call  *Call // Nil once the rows are closed.
-	close func() error
+	open  bool
+	call  *Call        // Nil once the connection is free.
+	close func() error // Nil once the driver's rows are closed.
 	err   error
 }
 
 // Rows takes a function that closes the driver's rows, and returns their error.
-func (c *Call) Rows(closeRows func() error) *Rows {
-	r := &Rows{call: c, close: closeRows}
+func (c *Call) Rows(closeRows func() error) *Rows { return c.BufferableRows(closeRows, nil) }
+
+// BufferableRows lets another call have the connection of a tolerant handle while the rows are open. buffer must
+// then copy the unread rows, because the driver's are closed.
+func (c *Call) BufferableRows(closeRows func() error, buffer func()) *Rows {
+	r := &Rows{open: true, call: c, close: closeRows}
 	c.hasRows = true
-	c.op.Hold(func() { r.end(values.ErrTxDone) }) // The reader must not take this for the last row.
+	var yield func()
+	if buffer != nil && c.tolerant {
+		yield = func() {
+			r.mu.Lock()
+			defer r.mu.Unlock()
+			if r.call != nil {
+				buffer()
+				r.free(nil)
+			}
+		}
+	}
+	c.op.Hold(func() { r.end(values.ErrTxDone) }, yield) // The reader must not take this for the last row.
 	return r
 }
+
+// UnguardedRows is Call.Rows outside a transaction.
+func UnguardedRows(closeRows func() error) *Rows { return &Rows{open: true, close: closeRows} }
 
 // FailedRows returns closed rows with an error.
 func FailedRows(err error) *Rows { return &Rows{err: err} }
@@ -30,10 +49,10 @@ func FailedRows(err error) *Rows { return &Rows{err: err} }
 func (r *Rows) Use(f func()) (open bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.call != nil {
+	if r.open {
 		f()
 	}
-	return r.call != nil
+	return r.open
 }
 
 // Close ends the call, and returns Err.
@@ -49,12 +68,18 @@ func (r *Rows) Err() error {
 func (r *Rows) end(interruption error) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.call != nil {
-		if r.err = r.close(); interruption != nil {
-			r.err = interruption
-		}
-		r.call.End(r.err)
-		r.call = nil
+	if r.open = false; r.close != nil {
+		r.free(interruption)
 	}
 	return r.err
+}
+
+func (r *Rows) free(interruption error) {
+	if r.err = r.close(); interruption != nil {
+		r.err = interruption
+	}
+	if r.call != nil {
+		r.call.End(r.err)
+	}
+	r.call, r.close = nil, nil
 }

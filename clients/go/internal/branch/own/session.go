@@ -37,6 +37,8 @@ type verifier struct {
 type session struct {
 	drivers.Identity
 	identifiedAt time.Time
+	recognized   bool // PostgreSQL and mariaDB are set, even without an ID.
+	mariaDB      bool
 	mark         string // Empty if the session no longer tries to vote for itself.
 	marked       bool
 	markLosses   int

@@ -43,9 +43,11 @@ func (b *Branch) Verify(laterEvidence string) {
 	b.session.evidence[b.vote.verifier] = laterEvidence
 }
 
-// Ticket returns nil if the agent has to vote.
+// Ticket returns nil if the agent has to vote, or if the branch is not registered.
 func (b *Branch) Ticket() *pb.Ticket {
-	if !b.used {
+	if b.GID == "" {
+		return nil
+	} else if !b.used {
 		return &pb.Ticket{Gid: b.GID, ReadOnly: true}
 	}
 	if !b.vote.shown || !b.Verified() {

@@ -12,6 +12,7 @@ type Turn struct {
 	mu      sync.Mutex
 	taken   bool
 	hasRows bool
+	yield   func()        // Releases the turn of open rows, if they allow that.
 	changed chan struct{} // Made by a waiter.
 }
 
@@ -20,6 +21,12 @@ func (t *Turn) take(ctx context.Context, resource string) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for t.taken && ctx.Err() == nil {
+		if yield := t.yield; yield != nil {
+			t.mu.Unlock()
+			yield()
+			t.mu.Lock()
+			continue
+		}
 		if t.hasRows {
 			return values.Invalid("%s: the rows of an earlier query are still open; close them before the next statement", resource)
 		}
@@ -48,14 +55,14 @@ func (t *Turn) Taken() bool {
 	return t.taken
 }
 
-func (t *Turn) holdForRows() { t.set(true) }
+func (t *Turn) holdForRows(yield func()) { t.set(true, yield) }
 
-func (t *Turn) release() { t.set(false) }
+func (t *Turn) release() { t.set(false, nil) }
 
-func (t *Turn) set(held bool) {
+func (t *Turn) set(held bool, yield func()) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.taken, t.hasRows = held, held
+	t.taken, t.hasRows, t.yield = held, held, yield
 	if t.changed != nil {
 		close(t.changed)
 		t.changed = nil

@@ -121,10 +121,11 @@ func (op *Operation) Take(turn *Turn, resource string) error {
 }
 
 // Hold says that the operation lasts until the application closes its rows. closeRows must call End.
-func (op *Operation) Hold(closeRows func()) {
+// So must yield, which another call uses to get the turn. If it is nil, that call fails.
+func (op *Operation) Hold(closeRows, yield func()) {
 	op.set.mu.Lock()
 	defer op.set.mu.Unlock()
-	op.turn.holdForRows()
+	op.turn.holdForRows(yield)
 	op.closeRows = closeRows
 	if op.stopped {
 		go closeRows()

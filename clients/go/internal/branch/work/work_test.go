@@ -49,6 +49,6 @@ func TestRowsThatArriveAfterTheInterruptionAreClosed(t *testing.T) {
 	}
 	s.Interrupt()
 	<-op.Context().Done()
-	op.Hold(func() { op.End(nil) })
+	op.Hold(func() { op.End(nil) }, nil)
 	<-s.Idle()
 }

@@ -1,0 +1,168 @@
+package own
+
+import (
+	"context"
+	"database/sql"
+	"fmt"
+	"strings"
+
+	pb "assent.example/assent.git/clients/go/assentv1"
+	"assent.example/assent.git/clients/go/internal/drivers"
+	"assent.example/assent.git/clients/go/internal/generated/dberrors"
+	"assent.example/assent.git/clients/go/internal/values"
+)
+
+// This file has the SQL of a transaction that no server knows of (docs/internals/promotion.md).
+
+const localFormatID = "1095978572"
+
+// localTx is the database's own transaction.
+type localTx struct {
+	name   string   // Its XA name on MariaDB and MySQL.
+	commit []string // Unless driver is set.
+	driver *sql.Tx  // In the test mode.
+}
+
+// Local reports whether the branch was begun as a local transaction, and has not been promoted.
+func (b *Branch) Local() bool { return b.local != nil }
+
+// recognize finds the kind of database. The known drivers for PostgreSQL need no query.
+func (b *Branch) recognize(ctx context.Context) error {
+	s, status := b.session, b.conn.Status()
+	switch {
+	case status != drivers.StatusUnknown:
+		if s.PostgreSQL = true; status != drivers.StatusIdle && !b.Source.InTestTransaction {
+			return b.refuseInTransaction()
+		}
+	case !s.recognized && !b.settings.TestMode:
+		version, err := b.conn.Value(ctx, "SELECT version()")
+		if err != nil {
+			return b.failToBegin(ctx, err)
+		}
+		s.recognized, s.PostgreSQL, s.mariaDB = true, strings.HasPrefix(version, "PostgreSQL"), strings.Contains(version, "MariaDB")
+	}
+	return nil
+}
+
+// BeginLocal connects if necessary, and begins a local transaction. As database/sql does, it replaces a pooled
+// connection that the server has closed.
+func (b *Branch) BeginLocal(ctx context.Context) (err error) {
+	for attempt := 0; attempt < drivers.StaleConnectionsMax; attempt++ {
+		b.guard.broken, b.discarded = false, false
+		if !b.Connected() {
+			if err := b.acquire(ctx); err != nil {
+				return err
+			}
+		}
+		if err = b.recognize(ctx); err == nil {
+			err = b.beginLocal(ctx)
+		}
+		if failure, _ := err.(*Failure); failure == nil || failure.Cause != connectionLost || !b.Source.Pooled {
+			break
+		}
+	}
+	return err
+}
+
+func (b *Branch) beginLocal(ctx context.Context) (err error) {
+	b.used, b.local = true, &localTx{}
+	b.statements, b.steps = &pb.BranchStatements{}, &pb.BranchSteps{}
+	native, isSQL := b.conn.(*drivers.SQL)
+	if b.settings.TestMode && isSQL && !b.Source.InTestTransaction {
+		b.local.driver, err = native.Begin(ctx, b.member.mode) // It knows the syntax of any database.
+	} else {
+		err = b.run(ctx, b.planLocal())
+	}
+	if drivers.Describe(err).Has(dberrors.InTransaction, dberrors.Statement) {
+		return b.refuseInTransaction()
+	} else if err != nil {
+		return b.failToBegin(ctx, err)
+	}
+	b.state = working
+	return nil
+}
+
+// planLocal sets the statements that end the transaction, and returns those that begin it.
+func (b *Branch) planLocal() []string {
+	if b.Source.InTestTransaction {
+		savepoint := "SAVEPOINT assent_" + NewID()
+		b.local.commit, b.statements.Abandon = []string{"RELEASE " + savepoint}, []string{"ROLLBACK TO " + savepoint}
+		return []string{savepoint}
+	}
+	if b.session.PostgreSQL {
+		b.local.commit, b.statements.Abandon = []string{"COMMIT"}, []string{"ROLLBACK"}
+		if b.conn.Status() == drivers.StatusUnknown { // COMMIT alone reports success in a failed transaction.
+			b.local.commit = []string{"SELECT 1; COMMIT"}
+		}
+		return []string{strings.TrimSpace("BEGIN " + b.member.characteristics())}
+	}
+	b.local.name = NewID()
+	xid := "'" + b.local.name + "'," + literal(b.Source.Resource) + "," + localFormatID
+	end, commit := "XA END "+xid, "XA COMMIT "+xid+" ONE PHASE"
+	b.local.commit, b.statements.Abandon = []string{end, commit}, []string{end, "XA ROLLBACK " + xid}
+	if b.session.mariaDB { // One round trip, like COMMIT.
+		b.local.commit = []string{"BEGIN NOT ATOMIC " + end + "; " + commit + "; END"}
+	}
+	return b.withMode([]string{"XA START " + xid})
+}
+
+// literal quotes a text for every SQL mode of MariaDB and MySQL.
+func literal(text string) string {
+	for _, c := range text {
+		if c < ' ' || c > '~' || c == '\'' || c == '\\' {
+			return fmt.Sprintf("X'%x'", text)
+		}
+	}
+	return "'" + text + "'"
+}
+
+// CheckLocal returns why the local transaction cannot commit, if it cannot. It sends nothing.
+func (b *Branch) CheckLocal(ctx context.Context) *Failure {
+	if failure := b.beforePrepare(ctx); failure != nil {
+		return failure
+	}
+	if status := b.conn.Status(); status != drivers.StatusUnknown && status != drivers.StatusInTransaction {
+		return &Failure{Resource: b.Source.Resource, Cause: pb.BranchCause_BRANCH_CAUSE_TRANSACTION_FAILED,
+			Message: "its transaction has failed or ended on the connection"}
+	}
+	return nil
+}
+
+// CommitLocal ends the local transaction. After a failure, rolledBack says whether nothing is kept for certain.
+func (b *Branch) CommitLocal(ctx context.Context) (failure *Failure, rolledBack bool) {
+	b.state = committing
+	var err error
+	if b.local.driver != nil {
+		err = b.local.driver.Commit()
+	} else if err = b.run(ctx, b.local.commit[:len(b.local.commit)-1]); err != nil {
+		rolledBack = true
+	} else {
+		err = b.conn.Exec(ctx, b.local.commit[len(b.local.commit)-1])
+	}
+	if err == nil {
+		b.release()
+		return nil, false
+	}
+	e := drivers.Describe(err)
+	failure = b.failure(ctx, dberrors.Commit, "COMMIT failed on its connection", e)
+	err = b.abandonWork(ctx)
+	b.end(err)
+	// XA ROLLBACK succeeds only for a transaction that still exists.
+	return failure, rolledBack || e.Has(dberrors.CommitRejected, dberrors.Commit) || b.local.name != "" && err == nil
+}
+
+// checkStillReadOnly replaces PREPARE for a member that was not registered. PostgreSQL lets the application
+// make a transaction writable before its first query.
+func (b *Branch) checkStillReadOnly(ctx context.Context) *Failure {
+	if failure := b.CheckLocal(ctx); failure != nil || !b.session.PostgreSQL {
+		return failure
+	}
+	value, err := b.conn.Value(ctx, "SHOW transaction_read_only")
+	if err == nil && value != "on" {
+		err = values.Invalid("a read-only transaction was made writable: begin it without ReadOnly")
+	}
+	if err != nil {
+		return b.failure(ctx, dberrors.Statement, "the check before COMMIT failed", drivers.Describe(err))
+	}
+	return nil
+}

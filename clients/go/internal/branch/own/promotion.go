@@ -1,0 +1,88 @@
+package own
+
+import (
+	"context"
+	"strings"
+
+	pb "assent.example/assent.git/clients/go/assentv1"
+	"assent.example/assent.git/clients/go/internal/drivers"
+	"assent.example/assent.git/clients/go/internal/generated/dberrors"
+	"assent.example/assent.git/clients/go/internal/values"
+	"google.golang.org/protobuf/proto"
+)
+
+// OfferPromotion sets Held for the registration of a local transaction.
+func (b *Branch) OfferPromotion(ctx context.Context) error {
+	if b.guard.failure != nil && (b.guard.broken || b.session.PostgreSQL) { // The session accepts no statement.
+		return b.guard.failure
+	}
+	if b.conn.Status() == drivers.StatusIdle {
+		return b.refuseEnded()
+	}
+	if err := b.identifySession(ctx); err != nil {
+		return b.failToPromote(ctx, err)
+	}
+	b.hold()
+	b.Held.Promoted, b.Held.LocalName = true, b.local.name
+	return nil
+}
+
+// Promote makes the local transaction the branch that Begin has registered. After a failure it is still local,
+// and must be abandoned.
+func (b *Branch) Promote(ctx context.Context, registered *pb.RegisteredBranch) error {
+	statements := proto.Clone(registered.GetStatements()).(*pb.BranchStatements)
+	promote := statements.GetSteps().GetPromote()
+	if err := b.checkKind(registered.Kind); err != nil {
+		return err
+	} else if len(promote) == 0 {
+		return values.Invalid("%s: the coordinator is too old to promote a local transaction: upgrade it", b.Source.Resource)
+	}
+	var err error
+	if b.session.PostgreSQL {
+		err = b.promoteAndBind(ctx, promote, statements)
+	} else {
+		err = b.run(ctx, promote)
+	}
+	if err != nil {
+		return b.failToPromote(ctx, err)
+	}
+	if err := b.adopt(registered.Gid, statements, statements.Steps); err != nil {
+		return err
+	}
+	b.local = nil
+	return nil
+}
+
+// promoteAndBind puts the value that identifies the transaction into the later steps.
+func (b *Branch) promoteAndBind(ctx context.Context, promote []string, s *pb.BranchStatements) error {
+	last := len(promote) - 1
+	if err := b.run(ctx, b.combine(promote[:last]...)); err != nil {
+		return err
+	}
+	value, err := b.conn.Value(ctx, promote[last])
+	if err != nil {
+		return err
+	}
+	bind := func(texts ...string) []string {
+		for i := range texts {
+			texts[i] = strings.ReplaceAll(texts[i], "{}", value)
+		}
+		return texts
+	}
+	for _, texts := range [][]string{s.Prepare, s.Abandon, s.Steps.Commit, s.Steps.Rollback} {
+		bind(texts...)
+	}
+	for _, text := range []*string{&s.CheckPrimary, &s.CheckWritable, &s.Steps.MarkerCheck} {
+		*text = bind(*text)[0]
+	}
+	return nil
+}
+
+func (b *Branch) failToPromote(ctx context.Context, err error) error {
+	failure := b.failure(ctx, dberrors.Statement, "its local transaction could not be promoted", drivers.Describe(err))
+	if errno, _, _ := strings.Cut(failure.Code, "/"); errno == "1146" || errno == "1142" {
+		failure.Message += ": run `assentctl doctor`, and give the application's user INSERT and UPDATE on the table assent_names"
+	}
+	b.guard.record(failure)
+	return failure
+}
