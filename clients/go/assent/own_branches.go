@@ -27,7 +27,11 @@ func (h host) Enter(ctx context.Context, source own.Source, texts []string) (*ow
 }
 
 func (h host) WithBranch(ctx context.Context, source own.Source, f func(*own.Branch) error) error {
-	op, branch, err := h.take(ctx, source)
+	op, err := h.tx.calls.StartPassive(ctx)
+	if err != nil {
+		return err
+	}
+	branch, err := h.take(op, source)
 	if err != nil {
 		return err
 	}
@@ -55,24 +59,24 @@ func (h host) Fail(err error) { h.tx.calls.Fail(err) }
 
 func (h host) TestMode() bool { return h.tx.client.config.TestMode }
 
-// take starts an operation that has the turn of the source's branch.
-func (h host) take(ctx context.Context, source own.Source) (*work.Operation, *own.Branch, error) {
-	op, err := h.tx.start(ctx)
-	if err != nil {
-		return nil, nil, err
-	}
+// take gives op the turn of the source's branch, or ends it.
+func (h host) take(op *work.Operation, source own.Source) (*own.Branch, error) {
 	branch, err := h.tx.ownBranch(source)
 	if err == nil {
 		err = op.Take(&branch.Turn, source.Resource)
 	}
 	if err != nil {
-		return nil, nil, op.End(err)
+		return nil, op.End(err)
 	}
-	return op, branch, nil
+	return branch, nil
 }
 
 func (h host) admit(ctx context.Context, source own.Source, texts []string) (*own.Call, error) {
-	op, branch, err := h.take(ctx, source)
+	op, err := h.tx.start(ctx)
+	if err != nil {
+		return nil, err
+	}
+	branch, err := h.take(op, source)
 	if err != nil {
 		return nil, err
 	}

@@ -6,7 +6,6 @@ import (
 	"io"
 	"sync/atomic"
 
-	pb "assent.example/assent.git/clients/go/assentv1"
 	"assent.example/assent.git/clients/go/internal/branch/sqltext"
 	"assent.example/assent.git/clients/go/internal/branch/work"
 	"assent.example/assent.git/clients/go/internal/drivers"
@@ -102,14 +101,14 @@ func (b *Branch) refuseEnded() error {
 }
 
 // survives reports whether the database's transaction can still commit after a failed statement. If MariaDB or
-// MySQL has rolled it back for another reason than these, XA END fails.
+// MySQL has rolled it back without saying so, as with innodb_rollback_on_timeout, XA END fails.
 func (b *Branch) survives(failure *Failure) bool {
 	if b.guard.broken {
 		return false
 	} else if b.session.PostgreSQL {
 		return b.conn.Status() == drivers.StatusInTransaction
 	}
-	return failure.Cause != pb.BranchCause_BRANCH_CAUSE_DEADLOCK && failure.Cause != pb.BranchCause_BRANCH_CAUSE_SERIALIZATION
+	return !dberrors.Has(dberrors.BranchRolledBack, dberrors.Statement, failure.Code, "")
 }
 
 // Call is one use of a branch's connection by the application.

@@ -71,14 +71,29 @@ func (b *Branch) beginLocal(ctx context.Context) (err error) {
 	if b.settings.TestMode && isSQL && !b.Source.InTestTransaction {
 		b.local.driver, err = native.Begin(ctx, b.member.mode) // It knows the syntax of any database.
 	} else {
-		err = b.run(ctx, b.planLocal())
+		err = b.runLocal(ctx, b.planLocal())
 	}
-	if drivers.Describe(err).Has(dberrors.InTransaction, dberrors.Statement) {
+	switch {
+	case err == nil:
+		b.state = working
+		return nil
+	case drivers.Describe(err).Has(dberrors.InTransaction, dberrors.Statement):
 		return b.refuseInTransaction()
-	} else if err != nil {
-		return b.failToBegin(ctx, err)
 	}
-	b.state = working
+	return b.failToBegin(ctx, err)
+}
+
+// runLocal is run, but passes through database/sql for pgx too, which is faster than Conn.Exec.
+func (b *Branch) runLocal(ctx context.Context, statements []string) error {
+	conn, isSQL := b.conn.(*drivers.SQL)
+	if !isSQL {
+		return b.run(ctx, statements)
+	}
+	for _, text := range statements {
+		if _, err := conn.Native.ExecContext(ctx, text); err != nil {
+			return err
+		}
+	}
 	return nil
 }
 
@@ -132,12 +147,12 @@ func (b *Branch) CheckLocal(ctx context.Context) *Failure {
 func (b *Branch) CommitLocal(ctx context.Context) (failure *Failure, rolledBack bool) {
 	b.state = committing
 	var err error
-	if b.local.driver != nil {
+	if last := len(b.local.commit) - 1; b.local.driver != nil {
 		err = b.local.driver.Commit()
-	} else if err = b.run(ctx, b.local.commit[:len(b.local.commit)-1]); err != nil {
+	} else if err = b.runLocal(ctx, b.local.commit[:last]); err != nil {
 		rolledBack = true
 	} else {
-		err = b.conn.Exec(ctx, b.local.commit[len(b.local.commit)-1])
+		err = b.runLocal(ctx, b.local.commit[last:])
 	}
 	if err == nil {
 		b.release()

@@ -30,13 +30,24 @@ type Operation struct {
 
 // Start fails after Seal with ErrTxDone, and after Fail with that failure.
 func (s *Set) Start(ctx context.Context) (*Operation, error) {
+	ctx, cancel := context.WithCancel(ctx)
+	op, err := s.add(ctx, cancel)
+	if err != nil {
+		cancel()
+	}
+	return op, err
+}
+
+// StartPassive is a cheaper Start for an operation that sends nothing. Interrupt does not end its context.
+func (s *Set) StartPassive(ctx context.Context) (*Operation, error) { return s.add(ctx, func() {}) }
+
+func (s *Set) add(ctx context.Context, cancel context.CancelFunc) (*Operation, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if err := s.refusal(); err != nil {
 		return nil, err
 	}
-	op := &Operation{set: s}
-	op.ctx, op.cancel = context.WithCancel(ctx)
+	op := &Operation{set: s, ctx: ctx, cancel: cancel}
 	if s.running == nil {
 		s.running = map[*Operation]struct{}{}
 	}
