@@ -46,7 +46,8 @@ def running_tests(package: str, environment: Dict[str, str], *options: str,
                   consume: Callable[[str], bool] = lambda line: False) -> Iterator[None]:
     """Runs a package's tests, whose input ends with the block. `consume` sees each output line."""
     program = ROOT / "build/go/bin" / f"{package}-{TOOLCHAIN}.test"
-    subprocess.run(with_go("go", "test", "-c", *_FLAGS, "-o", program, f"./{package}"), cwd=HERE,
+    module = HERE / package if (HERE / package / "go.mod").exists() else HERE
+    subprocess.run(with_go("go", "test", "-c", *_FLAGS, "-o", program, HERE / package), cwd=module,
                    check=True)
     with subprocess.Popen([str(program), "-test.v", "-test.timeout=10m", *options], text=True,
                           env=environment, stdin=subprocess.PIPE, stdout=subprocess.PIPE) as tests:

@@ -30,9 +30,11 @@ class Guide(unittest.TestCase):
 
     def execute(self, program: str, *arguments: str, moves: int) -> Tuple[int, str]:
         """`moves`: the amount that must go from PostgreSQL to MariaDB."""
-        before = shared().balances()
+        before, databases = shared().balances(), database_environment(shared())
         ran = subprocess.run([str(self.project / "bin" / program), *arguments], text=True,
-                             env={**shared().environment(), **database_environment(shared())},
+                             env={**shared().environment(),
+                                  "PG_DSN": databases["GO_TEST_POSTGRESQL_DSN"],
+                                  "MY_DSN": databases["GO_TEST_MARIADB_DSN"]},
                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=HANG_TIMEOUT)
         after = shared().balances()
         self.assertEqual([before[0] - after[0], after[1] - before[1]], [moves, moves], ran.stdout)
