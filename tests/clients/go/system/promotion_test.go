@@ -302,7 +302,7 @@ func TestPromotionAfterADirectCommitIsAViolation(t *testing.T) {
 	}
 }
 
-func TestPromotionNamesTheMissingGrant(t *testing.T) {
+func TestMissingGrantIsExplained(t *testing.T) {
 	k, client := newTable(t), newClient(t, assent.Config{})
 	k.exec(my, "CREATE USER "+k.name+"@'%'")
 	k.exec(my, "GRANT INSERT ON "+k.name+" TO "+k.name+"@'%'")
@@ -315,6 +315,6 @@ func TestPromotionNamesTheMissingGrant(t *testing.T) {
 		must(t, errorOf(db.ExecContext(ctx, k.insert("a"))))
 		assent.FromContext(ctx).GTRID()
 		return nil
-	}), "INSERT and UPDATE on the table assent_names")
+	}), "INSERT on the table assent_names")
 	k.holds("", "")
 }

@@ -371,6 +371,32 @@ func TestScopeReadsTheReplicaFromThePrimary(t *testing.T) {
 	})
 }
 
+func TestLocalFirstChecksTheApplicationsConnection(t *testing.T) {
+	for _, name := range postgresqlDrivers {
+		k := newTable(t)
+		client, _ := clientWithoutServers(t)
+		conn, err := openSQL(t, name, addresses[pg]).Conn(ctx)
+		must(t, err)
+		run := func(queries ...string) error {
+			return client.Run(ctx, func(*assent.Tx) error {
+				for _, query := range queries {
+					conn.ExecContext(ctx, query)
+				}
+				return nil
+			}, assent.LocalFirst(true), assent.Using(assentsql.NewConn(pg, conn)))
+		}
+		must(t, errorOf(conn.ExecContext(ctx, "BEGIN")))
+		says(t, run(), "already in a transaction")
+		must(t, errorOf(conn.ExecContext(ctx, "ROLLBACK")))
+		for _, last := range []string{"ROLLBACK", k.insert("a")} {
+			says(t, run(k.insert("a"), last), "transaction")
+		}
+		must(t, run(k.insert("b")))
+		k.holds("b", "")
+		conn.Close()
+	}
+}
+
 func TestLocalFirstHandlesNeedNoServers(t *testing.T) {
 	forEachDriver(t, func(t *testing.T, f fixture) {
 		var calls *tap

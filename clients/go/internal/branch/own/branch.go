@@ -94,13 +94,20 @@ func (b *Branch) Connect(ctx context.Context, identify bool) error {
 	if !identify || b.Held != nil {
 		return nil
 	}
+	if err := b.checkIdle(ctx); err != nil {
+		return err
+	}
+	b.hold()
+	return nil
+}
+
+func (b *Branch) checkIdle(ctx context.Context) error {
 	if busy, err := b.inspect(ctx); busy ||
 		err != nil && drivers.Describe(err).Cause(dberrors.Statement) == pb.BranchCause_BRANCH_CAUSE_TRANSACTION_FAILED {
 		return b.refuseInTransaction()
 	} else if err != nil {
 		return b.failToBegin(ctx, err)
 	}
-	b.hold()
 	return nil
 }
 

@@ -41,6 +41,9 @@ func (b *Branch) recognize(ctx context.Context) error {
 		}
 		s.recognized, s.PostgreSQL, s.mariaDB = true, strings.HasPrefix(version, "PostgreSQL"), strings.Contains(version, "MariaDB")
 	}
+	if s.PostgreSQL && status == drivers.StatusUnknown && !b.Source.Pooled && !b.Source.InTestTransaction {
+		return b.checkIdle(ctx) // The application may have begun a transaction on it.
+	}
 	return nil
 }
 
@@ -106,8 +109,8 @@ func (b *Branch) planLocal() []string {
 	}
 	if b.session.PostgreSQL {
 		b.local.commit, b.statements.Abandon = []string{"COMMIT"}, []string{"ROLLBACK"}
-		if b.conn.Status() == drivers.StatusUnknown { // COMMIT alone reports success in a failed transaction.
-			b.local.commit = []string{"SELECT 1; COMMIT"}
+		if b.conn.Status() == drivers.StatusUnknown { // COMMIT alone succeeds after a failure or a ROLLBACK.
+			b.local.commit = []string{"SAVEPOINT assent_commit; COMMIT"}
 		}
 		return []string{strings.TrimSpace("BEGIN " + b.member.characteristics())}
 	}

@@ -81,7 +81,7 @@ func (b *Branch) promoteAndBind(ctx context.Context, promote []string, s *pb.Bra
 func (b *Branch) failToPromote(ctx context.Context, err error) error {
 	failure := b.failure(ctx, dberrors.Statement, "its local transaction could not be promoted", drivers.Describe(err))
 	if errno, _, _ := strings.Cut(failure.Code, "/"); errno == "1146" || errno == "1142" {
-		failure.Message += ": run `assentctl doctor`, and give the application's user INSERT and UPDATE on the table assent_names"
+		failure.Message += ": run `assentctl doctor`, and give the application's user INSERT on the table assent_names"
 	}
 	b.guard.record(failure)
 	return failure
