@@ -58,7 +58,7 @@ CLIENTS = ALL_CLIENTS = [
            {"fork": "Go can't fork without exec", **_SEPARATE_TLS,
             "close inside": "Close can't tell which goroutine runs a body",
             **dict.fromkeys(("bank_pg methods", "bank_my methods"),
-                            "neither the handle nor sql.Conn has Commit or Rollback")},
+                            "sql.Conn has neither, and the handle only prevents the commit")},
            missing="ASSENT_GO_DRIVER is not set"),
     *(Client(name, [os.getenv("ASSENT_JAVA_DRIVER", ""), api],
              {"fork": "Java can't fork without exec", **_SEPARATE_TLS,
