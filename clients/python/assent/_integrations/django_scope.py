@@ -38,6 +38,20 @@ def enter_atomic(stack: ExitStack, wrapper: Any) -> bool:
     return True
 
 
+def require_autocommit(wrapper: Any) -> None:
+    """Otherwise its next atomic block would only be a savepoint."""
+    if wrapper.in_atomic_block:
+        raise InvalidArgument(
+            f"the database {wrapper.alias!r} is already in an atomic block: make the Assent "
+            "transaction the outermost one. With ATOMIC_REQUESTS, install "
+            "assent.django.Middleware, and let no middleware run the view in transaction.atomic. "
+            "In a TestCase, set ASSENT['TEST_MODE']")
+    connected = wrapper.connection is not None
+    if not (wrapper.autocommit if connected else wrapper.settings_dict["AUTOCOMMIT"]):
+        raise InvalidArgument(f"the database {wrapper.alias!r} is not in autocommit mode: end its "
+                              "transaction, and turn autocommit on")
+
+
 class Scope(ABC):
     """It adds itself to the unit's bindings."""
 
@@ -152,15 +166,7 @@ class BackendScope(Scope):
 
     def attach(self, resource: str, wrapper: Any) -> Membership:
         """For a database whose outermost atomic block is about to begin."""
-        if wrapper.in_atomic_block:
-            raise InvalidArgument(
-                f"the database {wrapper.alias!r} is already in an atomic block: make the Assent "
-                "transaction the outermost one. With ATOMIC_REQUESTS, install "
-                "assent.django.Middleware. In a TestCase, set ASSENT['TEST_MODE']")
-        connected = wrapper.driver_connection is not None
-        if not (wrapper.autocommit if connected else wrapper.settings_dict["AUTOCOMMIT"]):
-            raise InvalidArgument(f"the database {wrapper.alias!r} is not in autocommit mode: end "
-                                  "its transaction, and turn autocommit on")
+        require_autocommit(wrapper)
         wrapper.closed_in_transaction = wrapper.needs_rollback = False
         membership = Membership(self.source, resource, wrapper, self._memberships)
         membership.attach()

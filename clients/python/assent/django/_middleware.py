@@ -91,6 +91,7 @@ class Middleware:
             options["isolation"] = self.isolation
         arguments = view.stack, list(atomic.values())[::-1], self._exact, options
         scoped = uses_scopes(found.values())
+        view.unit = running.unit() or view.unit  # A later middleware may have begun one.
         if view.unit is not None:
             for resource, database in atomic.items() if scoped else ():
                 view.unit.public.enlist(resource, database)

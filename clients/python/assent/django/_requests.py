@@ -11,7 +11,7 @@ from typing import Any, Callable, Dict, List, Optional
 
 from .._integrations.django_backend import block_observer
 from .._integrations.django_member import Membership, aborted
-from .._integrations.django_scope import BackendScope, TestScope
+from .._integrations.django_scope import BackendScope, TestScope, require_autocommit
 from .._integrations.django_write_guard import RESOURCE
 from .._transaction.unit import Unit
 from ._config import client
@@ -53,6 +53,10 @@ class BackendBlocks(ViewBlocks):
     """With Assent's backend, the blocks are the members of a scope."""
 
     _scope: Optional[BackendScope] = None
+
+    def watch(self) -> None:
+        for database in self._databases:
+            require_autocommit(database)
 
     def observe(self, database: Any) -> None:
         """An outermost block begins."""
@@ -160,6 +164,7 @@ class ReleasedBlocks(_SurroundedBlocks):
     """With Django's own backends, the transaction covers all databases that have a resource."""
 
     def watch(self) -> None:
+        require_autocommit(self._databases[0])  # atomic() checks the others.
         super().watch()
         _wrap(self._stack, self._databases[0], "get_autocommit", self._get_autocommit)
 

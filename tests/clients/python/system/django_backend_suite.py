@@ -54,6 +54,11 @@ def view(request: Any) -> Any:
     return HttpResponse(status=201)
 
 
+def in_scope(get_response: Any) -> Any:
+    """A middleware."""
+    return assent.django.atomic(lambda request: get_response(request))
+
+
 urlpatterns = [path("", view)]
 
 
@@ -252,6 +257,15 @@ class WithoutServers(BackendTest):
             execute(connections["stock"], "DROP TABLE IF EXISTS no_such_table")
             add("a", ["stock"])
         self.assert_kept("", "a")
+
+    def test_request_inside_a_transaction_of_django_is_refused(self) -> None:
+        work = mock.Mock()
+        for alias in ALIASES:
+            with transaction.atomic(alias):
+                self.assertEqual(post(work), 500)
+            with configured(alias, AUTOCOMMIT=False):
+                self.assertEqual(post(work), 500)
+        work.assert_not_called()
 
     def test_wrong_use_is_refused(self) -> None:
         with self.assertRaisesRegex(assent.InvalidArgument, "TEST_MODE"), transaction.atomic():
@@ -522,6 +536,17 @@ class Services(BackendTest):
                 add("a", ["default"])
                 self.assertEqual(call_service(work), status)
         self.assert_kept("", "")
+
+    def test_failed_view_aborts_the_scope_of_a_later_middleware(self) -> None:
+        def fail() -> None:
+            call_service(lambda: add("undone", ["stock"]))
+            raise ZeroDivisionError
+
+        # The service's handler is created inside the view, and gets only Assent's middleware.
+        with override_settings(MIDDLEWARE=[*settings["MIDDLEWARE"], f"{__name__}.in_scope"]):
+            self.assertEqual(post(lambda: add("a")), 201)
+            self.assertEqual(post(override_settings(MIDDLEWARE=settings["MIDDLEWARE"])(fail)), 500)
+        self.assert_kept("a", "a")
 
     def test_savepoint_cannot_undo_a_service(self) -> None:
         with self.assertRaisesRegex(assent.Aborted, "another service"), assent.django.atomic():

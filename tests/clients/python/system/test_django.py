@@ -413,6 +413,12 @@ class Requests(EntriesTest):
         self.assertEqual(statuses, [500, 201, 201])
         self.assert_kept("a", "a")
 
+    def test_atomic_request_inside_atomic_is_refused(self) -> None:
+        with mock.patch.dict(connections["default"].settings_dict, ATOMIC_REQUESTS=True):
+            with self.assertRaisesRegex(assent.InvalidArgument, "outermost"), transaction.atomic():
+                Client().post("/a")
+        self.assert_kept("", "")
+
     def test_agent_is_down(self) -> None:
         client = self.enterContext(assent.Client(
             self.cluster.coordinators, patience=replace(PATIENCE, work=0.01),
