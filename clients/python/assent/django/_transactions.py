@@ -111,17 +111,23 @@ def _block(using: Aliases, options: Dict[str, Any]) -> Iterator[Transaction]:
 def _savepoints(unit: Unit, found: Dict[str, Any]) -> Iterator[None]:
     """Savepoints can't undo the work of other services or agents, so after that a rollback aborts
     everything."""
-    undone = True
+    undone, releasing, callbacks = True, False, len(unit.callbacks)
     try:
         with ExitStack() as stack:
             for resource, database in found.items():
                 unit.public.enlist(resource, database)
             entered = [one for one in found.values() if enter_atomic(stack, one)]
             yield
-            undone = any(one.needs_rollback for one in entered)
-            for database in entered if undone else ():
+            releasing = not any(one.needs_rollback for one in entered)
+            for database in () if releasing else entered:
                 database.set_rollback(True)
+        undone = not releasing
     finally:
+        if undone:
+            del unit.callbacks[callbacks:]
+        if undone and releasing and not unit.local:
+            unit.fail(aborted("an inner block failed at its end, when another database may already "
+                              "have released its savepoint"))
         if undone and (unit.exported or not unit.agent_work.empty):
             unit.fail(aborted("an inner block was rolled back, but a savepoint can't undo the work "
                               "of another service or of an agent"))

@@ -15,7 +15,8 @@ import django_setup
 from cluster import HANG_TIMEOUT, wait_until
 from connect import PATIENCE
 from django.core.exceptions import ImproperlyConfigured
-from django.db import IntegrityError, InterfaceError, OperationalError, connections, transaction
+from django.db import (DatabaseError, IntegrityError, InterfaceError, OperationalError, connections,
+                       transaction)
 from django.db.utils import load_backend
 from django.http import HttpResponse
 from django.test import AsyncClient, Client, override_settings
@@ -302,6 +303,25 @@ class Promoted(BackendTest):
                 add(value, order)
                 self.assertEqual(execute(self.pg, f"SELECT 1 FROM entries WHERE v = '{value}'"), [])
         self.assert_kept("a b", "a b")
+
+    def test_inner_block_is_not_kept_in_part(self) -> None:
+        with self.assertRaisesRegex(assent.Aborted, "released"), assent.django.atomic():
+            with suppress(DatabaseError), assent.django.atomic():
+                add("a")
+                with suppress(DatabaseError):  # RELEASE SAVEPOINT then fails on PostgreSQL.
+                    execute(connections["default"], "SELECT 1 / 0")
+        self.assert_kept("", "")
+
+    def test_callback_is_dropped_with_its_inner_block(self) -> None:
+        called: List[str] = []
+        with assent.django.atomic() as tx:
+            tx.on_commit(lambda: called.append("outer"))
+            with assent.django.atomic():
+                tx.on_commit(lambda: called.append("inner"))
+            with suppress(ZeroDivisionError), assent.django.atomic():
+                tx.on_commit(lambda: called.append("undone"))
+                raise ZeroDivisionError
+        self.assertEqual(called, ["outer", "inner"])
 
     def test_violation_at_commit_is_an_integrity_error(self) -> None:
         execute(self.pg, "CREATE TABLE late (n int UNIQUE DEFERRABLE INITIALLY DEFERRED)")
