@@ -1,6 +1,6 @@
 """One of Django's databases in a scope. Nothing is sent to it before its first use."""
 from contextlib import contextmanager, suppress
-from typing import Any, Callable, Iterator, List, NoReturn, Optional
+from typing import Any, Callable, Iterator, List, NoReturn, Optional, Sized
 
 from django import db
 from django.db.transaction import TransactionManagementError
@@ -236,6 +236,8 @@ class Membership:
             raise
         finally:
             self._count_running(-1)
+        if many and isinstance(params, Sized) and len(params) == 0:  # psycopg2 omits even BEGIN.
+            return result
         if self.member is not None:
             self.member.note_statement()
         elif self._postgresql and self._status() == _IDLE:

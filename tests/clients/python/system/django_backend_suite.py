@@ -491,6 +491,12 @@ class Promoted(BackendTest):
             add("b", ["stock"])
         self.assert_kept("a", "")
 
+    def test_empty_executemany_is_not_taken_for_a_commit(self) -> None:
+        with assent.django.atomic(), connections["default"].cursor() as cursor:
+            cursor.executemany("INSERT INTO entries VALUES (%s)", [])
+            add("a")
+        self.assert_kept("a", "a")
+
     def test_idempotency_key(self) -> None:
         key = f"backend-{id(self)}"
         assent.django.run(lambda _: None, client_key=key)
