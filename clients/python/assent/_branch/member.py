@@ -18,8 +18,8 @@ from ..v1 import common_pb2
 from .own_branch import OwnBranch, State
 
 _NAMES_ERRORS = ("1142", "1146")  # Access is denied; the table does not exist.
-_NAMES_REMEDY = ("run `assentctl doctor`, and give the application's user INSERT and UPDATE on the "
-                 "table assent_names")
+_NAMES_REMEDY = ("run `assentctl doctor`, and give the application's user INSERT on the table "
+                 "assent_names")
 
 
 class Member(OwnBranch):
@@ -173,7 +173,8 @@ class Member(OwnBranch):
             except Exception as error:
                 what = "its transaction could not be promoted"
                 if Diagnosis(error).code.partition("/")[0] in _NAMES_ERRORS:
-                    what += f" ({_NAMES_REMEDY})"
+                    # A framework would report the cause instead, which lacks the remedy.
+                    raise self._failed(f"{what} ({_NAMES_REMEDY})", error) from None
                 raise self._failed(what, error)
             super().register(self._promotion)
             self.local = False

@@ -458,6 +458,18 @@ class Promoted(BackendTest):
             raise ZeroDivisionError
         self.assert_kept("a", "a")
 
+    def test_promotion_needs_only_insert_on_the_names(self) -> None:
+        user = "shop@'127.0.0.1'"
+        execute(self.my, f"CREATE USER {user}")
+        self.addCleanup(execute, self.my, f"DROP USER {user}")
+        execute(self.my, f"GRANT ALL ON bank.entries TO {user}")
+        with configured("stock", USER="shop"):
+            with self.assertRaisesRegex(OperationalError, "assentctl doctor"):
+                assent.django.run(lambda _: add("undone", ALIASES[::-1]))
+            execute(self.my, f"GRANT INSERT ON bank.assent_names TO {user}")
+            assent.django.atomic(add)("a", ALIASES[::-1])
+        self.assert_kept("a", "a")
+
     def test_iterator_spans_the_promotion(self) -> None:
         for value in "ab":
             add(value, ["default"])

@@ -148,7 +148,7 @@ class Promotion(LocalTest):
         self.addCleanup(execute, self.my, "DROP USER narrow@'127.0.0.1'")
         execute(self.my, "GRANT ALL ON bank.entries TO narrow@'127.0.0.1'")
         my = require("pymysql").connect(**{**self.cluster.mariadb, "user": "narrow"})
-        with closing(my), self.assertRaisesRegex(assent.Aborted, "INSERT and UPDATE"):
+        with closing(my), self.assertRaisesRegex(assent.Aborted, "INSERT on the table"):
             with self.client.transaction(connections={"bank_my": my}, local_first=True) as tx:
                 execute(my, insert("a"))
                 tx.headers()
