@@ -64,7 +64,6 @@ func (b *Branch) HasOpenTx() bool { return b.member.open.Load() }
 // Tx is one sql.Tx in a branch.
 type Tx struct {
 	handle   Handle
-	branch   *Branch
 	readOnly bool
 }
 
@@ -84,7 +83,6 @@ func (h Handle) Begin(ctx context.Context, mode sql.TxOptions) (*Tx, error) {
 			return values.Invalid("%s: the options %+v differ from %+v, with which this database's transaction has begun: "+
 				"pass the same options to each BeginTx, and call it before the first statement", resource, mode, m.mode)
 		}
-		tx.branch = b
 		m.open.Store(true)
 		return nil
 	})
@@ -111,10 +109,11 @@ func (tx *Tx) Rollback() error {
 	return nil
 }
 
-// end returns why the whole transaction can't commit, if it can't.
+// end returns why the whole transaction can't commit, if it can't. If that no longer accepts calls, it has not
+// recorded a rollback either, so the Tx must still count as open.
 func (tx *Tx) end() error {
-	defer tx.branch.member.open.Store(false)
 	return tx.handle.host.WithBranch(context.Background(), tx.handle.source, func(b *Branch) error {
+		b.member.open.Store(false)
 		if !b.used {
 			b.member.mode = sql.TxOptions{}
 		}
