@@ -302,6 +302,25 @@ func TestPromotionAfterADirectCommitIsAViolation(t *testing.T) {
 	}
 }
 
+func TestDirectCommitBeforePromotionOrRollbackWithAWrappedDriver(t *testing.T) {
+	k, client := newTable(t), newClient(t, assent.Config{LocalFirst: true})
+	conn, err := openSQL(t, "wrapped", addresses[pg]).Conn(ctx)
+	must(t, err)
+	defer conn.Close()
+	run := func(query string, then func(*assent.Tx) error) error {
+		return client.Run(ctx, func(tx *assent.Tx) error {
+			conn.ExecContext(ctx, query)
+			return then(tx)
+		}, assent.Using(assentsql.NewConn(pg, conn)))
+	}
+	fail := func(*assent.Tx) error { return errBody }
+	aborted(t, run(k.insert("a"), fail))
+	aborted(t, run("SELECT 1 / 0", fail))
+	is(t, run(k.insert("b")+"; COMMIT", fail), assent.ErrAtomicityViolated)
+	is(t, run(k.insert("c")+"; COMMIT", func(tx *assent.Tx) error { return tx.Promote(ctx) }), assent.ErrAtomicityViolated)
+	k.holds("bc", "")
+}
+
 func TestMissingGrantIsExplained(t *testing.T) {
 	k, client := newTable(t), newClient(t, assent.Config{})
 	k.exec(my, "CREATE USER "+k.name+"@'%'")

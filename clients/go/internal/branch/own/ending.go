@@ -137,7 +137,7 @@ func (b *Branch) Abandon(ctx context.Context) {
 		b.discardAfterFailure()
 	default:
 		b.guard.closeStatements()
-		if b.Local() && b.conn.Status() == drivers.StatusIdle && !b.conn.Closed() {
+		if b.Local() && b.endedDirectly(ctx) {
 			b.escaped = true
 		}
 		if b.steps.MarkerCheck != "" && !b.escaped {

@@ -146,6 +146,16 @@ func (b *Branch) CheckLocal(ctx context.Context) *Failure {
 	return nil
 }
 
+// endedDirectly reports whether the application has ended a local PostgreSQL transaction on the connection.
+func (b *Branch) endedDirectly(ctx context.Context) bool {
+	status := b.conn.Status()
+	if status == drivers.StatusUnknown && b.session.PostgreSQL && !b.Source.Pooled {
+		inTransaction, err := drivers.ProbeTransaction(ctx, b.conn) // It fails in a failed transaction.
+		return err == nil && !inTransaction
+	}
+	return status == drivers.StatusIdle && !b.conn.Closed()
+}
+
 // CommitLocal ends the local transaction. After a failure, rolledBack says whether nothing is kept for certain.
 func (b *Branch) CommitLocal(ctx context.Context) (failure *Failure, rolledBack bool) {
 	b.state = committing
