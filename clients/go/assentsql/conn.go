@@ -47,8 +47,8 @@ func (c *conn) use(ctx context.Context, f func(session) error) error {
 	return f(c.session)
 }
 
-// pin takes a connection of the pool. After driver.ErrBadConn it takes another, because the retries of
-// database/sql can't make the pool open a new one.
+// pin takes a connection of the pool. After driver.ErrBadConn it tries the other idle ones, because the retries
+// of database/sql can't make the pool open a new one.
 func (c *conn) pin(ctx context.Context, f func(session) error) (err error) {
 	for attempt := 0; attempt < drivers.StaleConnectionsMax; attempt++ {
 		if c.pinned, err = c.pool.Conn(ctx); err != nil {
@@ -58,7 +58,9 @@ func (c *conn) pin(ctx context.Context, f func(session) error) (err error) {
 		if err = f(c.session); !errors.Is(err, driver.ErrBadConn) {
 			break
 		}
-		c.unbind()
+		if c.unbind(); c.pool.Stats().Idle == 0 {
+			break
+		}
 	}
 	return err
 }

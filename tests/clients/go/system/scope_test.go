@@ -257,6 +257,19 @@ func TestOpenDBOutsideAScope(t *testing.T) {
 	})
 }
 
+// lib/pq reports a lost reply as driver.ErrBadConn, so database/sql repeats the statement.
+func TestOpenDBRepeatsAStatementAsItsPoolDoes(t *testing.T) {
+	k := newTable(t)
+	address, requests := tapDatabase(t, pg)
+	db := connectTo(t, "postgres", address)
+	requests.hook(map[string]func() bool{"insert": lose}, nil)
+	sent := func(db *sql.DB) int {
+		equal(t, errorOf(db.Exec(k.insert("a"))) != nil, true)
+		return strings.Count(requests.take(), "insert")
+	}
+	equal(t, sent(db.DB), sent(db.pool))
+}
+
 func TestScopeReplacesAClosedIdleConnection(t *testing.T) {
 	forEachLocalDriver(t, func(t *testing.T, f localFixture) {
 		query, kill := "SELECT pg_backend_pid()", "SELECT pg_terminate_backend(%s)"
