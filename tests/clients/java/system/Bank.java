@@ -70,9 +70,17 @@ abstract class Bank {
     connect(PATIENT);
   }
 
+  ClientOptions options() {
+    return new ClientOptions().coordinators(coordinator.address()).agents(agent.address())
+        .timeouts(PATIENT);
+  }
+
   void connect(Timeouts timeouts) {
-    client = closing(new AssentClient(new ClientOptions().coordinators(coordinator.address())
-        .agents(agent.address()).timeouts(timeouts)));
+    connect(options().timeouts(timeouts));
+  }
+
+  void connect(ClientOptions options) {
+    client = closing(new AssentClient(options));
     manager = new AssentTransactionManager(client);
     pg = new AssentDataSource(client, PG, pool(PG));
     my = new AssentDataSource(client, MY, pool(MY));

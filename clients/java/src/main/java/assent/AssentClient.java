@@ -9,6 +9,8 @@ import assent.internal.transaction.Queries;
 import assent.internal.transaction.RootUnit;
 import assent.internal.transaction.Scope;
 import assent.internal.transaction.SnapshotUnit;
+import assent.internal.transaction.TestModeUnit;
+import assent.internal.transaction.TransactionContext;
 import assent.internal.transaction.Unit;
 import assent.internal.values.Settings;
 import java.time.Duration;
@@ -18,7 +20,7 @@ import java.util.function.Supplier;
 
 /**
  * A connection to one Assent cluster. Share one among all threads, and close it at shutdown. It
- * stores nothing on disk, and connects at first use.
+ * stores nothing on disk, and its constructor waits for no server.
  */
 public final class AssentClient implements AutoCloseable {
   private final Cluster cluster;
@@ -127,6 +129,10 @@ public final class AssentClient implements AutoCloseable {
    */
   public <E extends Exception> String join(String context, JoinOptions options,
       Work<String, E> work) throws E {
+    if (cluster.isInTestMode()) {
+      TransactionContext.parse(context);
+      return call(TransactionOptions.DEFAULT.retryFor(Duration.ZERO), work);
+    }
     return Bodies.join(new JoinUnit(cluster, context, options), work);
   }
 
@@ -174,6 +180,9 @@ public final class AssentClient implements AutoCloseable {
 
   /** For the JTA packages of this library. Not a stable API. */
   public RootUnit newUnit(TransactionOptions options) {
+    if (cluster.isInTestMode()) {
+      return new TestModeUnit(cluster, options.settings(traceContext));
+    }
     return new RootUnit(cluster, options.settings(traceContext),
         options.dataSources().stream().map(source -> source.sourceFor(cluster)).toList());
   }

@@ -38,7 +38,8 @@ public final class AssentDataSource implements DataSource {
     }
     this.cluster = Checks.present("client", client).cluster();
     this.pool = Checks.present("pool", pool);
-    this.source = new ConnectionSource(Checks.text("resource", resource, 1, 64), pool);
+    this.source = new ConnectionSource(Checks.text("resource", resource, 1, 64), pool,
+        cluster.isInTestMode());
   }
 
   /**

@@ -2,6 +2,7 @@ package assent;
 
 import assent.internal.values.Checks;
 import assent.internal.values.Environment;
+import java.time.Duration;
 import java.util.function.Supplier;
 
 /** The settings of an {@link AssentClient}. Each setter returns this object. */
@@ -14,6 +15,9 @@ public final class ClientOptions {
   private boolean hasAgentTls;
   private Timeouts timeouts = Timeouts.DEFAULT;
   private Supplier<String> traceContext = () -> "";
+  private boolean localFirst;
+  private boolean testMode;
+  private Duration promotionTimeout = Duration.ofSeconds(2);
 
   /** HOST:PORT, separated by commas. Default: $ASSENT_COORDINATORS, or 127.0.0.1:7400. */
   public ClientOptions coordinators(String addresses) {
@@ -89,5 +93,42 @@ public final class ClientOptions {
 
   public Supplier<String> traceContext() {
     return traceContext;
+  }
+
+  /**
+   * Whether a transaction is its database's own until it uses a second connection, passes its
+   * context on, or otherwise needs a coordinator. Default: false.
+   */
+  public ClientOptions localFirst(boolean value) {
+    localFirst = value;
+    return this;
+  }
+
+  public boolean localFirst() {
+    return localFirst;
+  }
+
+  /** How long a local transaction waits for a leader when it needs one. Default: 2 s. */
+  public ClientOptions promotionTimeout(Duration value) {
+    Checks.duration("promotionTimeout", value, Duration.ofMillis(1), Duration.ofDays(1));
+    promotionTimeout = value;
+    return this;
+  }
+
+  public Duration promotionTimeout() {
+    return promotionTimeout;
+  }
+
+  /**
+   * For an application's own tests: no server is contacted, any JDBC driver is accepted, and the
+   * databases of a transaction commit one after another, which is not atomic. Default: false.
+   */
+  public ClientOptions testMode(boolean value) {
+    testMode = value;
+    return this;
+  }
+
+  public boolean testMode() {
+    return testMode;
   }
 }

@@ -5,6 +5,10 @@ public final class OutcomeUnknownException extends AssentException {
   private static final long serialVersionUID = 1;
 
   public OutcomeUnknownException(String message, String gtrid) {
-    super(message, gtrid, false, null);
+    this(message, gtrid, null);
+  }
+
+  public OutcomeUnknownException(String message, String gtrid, Throwable cause) {
+    super(message, gtrid, false, cause);
   }
 }

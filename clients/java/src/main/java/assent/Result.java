@@ -5,7 +5,7 @@ import java.util.List;
 /**
  * The outcome of a transaction, with its details.
  *
- * @param gtrid empty if the transaction did no work, and so never reached a coordinator
+ * @param gtrid empty if the transaction stayed local or did no work, and so reached no coordinator
  * @param applied with COMMITTED: every database has committed
  * @param pending with COMMITTED: the branches that their databases have not committed yet
  * @param abort with ABORTED

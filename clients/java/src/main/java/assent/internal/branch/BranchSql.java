@@ -2,7 +2,10 @@ package assent.internal.branch;
 
 import assent.BranchCause;
 import assent.internal.drivers.DatabaseErrors;
+import assent.internal.generated.ErrorTable.Condition;
 import assent.internal.generated.ErrorTable.Phase;
+import assent.internal.values.Dialect;
+import assent.internal.values.Screening;
 import assent.v1.Common.BranchStatements;
 import assent.v1.Common.BranchSteps;
 import java.sql.ResultSet;
@@ -10,6 +13,7 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.List;
 import java.util.Objects;
+import java.util.stream.Stream;
 
 /** The SQL steps of a branch in one kind of database. One thread calls it at a time. */
 abstract sealed class BranchSql permits PostgresqlBranchSql, XaBranchSql {
@@ -41,6 +45,46 @@ abstract sealed class BranchSql permits PostgresqlBranchSql, XaBranchSql {
 
   abstract void begin() throws SQLException;
 
+  /** Turns autocommit off until {@link #giveBack}, if a transaction of this driver needs that. */
+  abstract void leaveAutoCommit() throws SQLException;
+
+  /** Instead of {@link #begin}: makes the open local transaction the registered branch. */
+  abstract void promote() throws SQLException;
+
+  /** Whether the database guarantees that the open transaction writes nothing. */
+  abstract boolean isKeptReadOnly() throws SQLException;
+
+  /** Runs the statement that starts an XA transaction. */
+  final void start(String sql) throws SQLException {
+    try {
+      run(sql);
+    } catch (SQLException e) {
+      throw DatabaseErrors.has(Condition.IN_TRANSACTION, Phase.STATEMENT, e)
+          ? new SQLException(IN_TRANSACTION, "25001", e) : e;
+    }
+  }
+
+  final void identifySession() throws SQLException {
+    long handshake = lease.driver().handshakeId();
+    if (!session.isIdentified(handshake)) {
+      session.identify(queryConnectionId(), handshake);
+    }
+  }
+
+  /** Runs check_primary and the mark, if they are due. Returns whether it has set the mark. */
+  final boolean checkAndMark() throws SQLException {
+    int generation = lease.source().generation();
+    String check = session.needsCheck(generation) ? statements.getCheckPrimary() : "";
+    String mark = session.isMarked() ? "" : statements.getMark();
+    if (!check.isEmpty() || !mark.isEmpty()) {
+      runAll(Stream.of(check, mark).filter(one -> !one.isEmpty()).toList());
+    }
+    if (!check.isEmpty()) {
+      session.noteChecked(generation);
+    }
+    return !mark.isEmpty();
+  }
+
   /** Before a call with which the transaction could end unseen. */
   void mark(boolean inSavepoint) throws SQLException {}
 
@@ -66,17 +110,34 @@ abstract sealed class BranchSql permits PostgresqlBranchSql, XaBranchSql {
 
   /** Returns the first value of the first result set; empty for NULL or no row. */
   final String run(String sql) throws SQLException {
+    return run(sql, false);
+  }
+
+  /** With {@code last}, the value is that of the last result set. */
+  final String run(String sql, boolean last) throws SQLException {
+    String value = "";
     try (Statement statement = lease.connection().createStatement()) {
       statement.setEscapeProcessing(false);
       for (boolean rows = statement.execute(sql); rows || statement.getUpdateCount() >= 0;
           rows = statement.getMoreResults()) {
         if (rows) {
           ResultSet result = statement.getResultSet();
-          return result.next() ? Objects.toString(result.getString(1), "") : "";
+          value = result.next() ? Objects.toString(result.getString(1), "") : "";
+          if (!last) {
+            break;
+          }
         }
       }
-      return "";
+      return value;
     }
+  }
+
+  /** The drivers of MariaDB and MySQL hide the SQL mode, so it is queried where it matters. */
+  final Dialect dialectOf(String text, boolean serializable) throws SQLException {
+    Dialect dialect = lease.driver().dialect();
+    return dialect == Dialect.MYSQL && Screening.dependsOnSqlMode(text, serializable)
+        && run("SELECT @@session.sql_mode").contains("NO_BACKSLASH_ESCAPES")
+        ? Dialect.MYSQL_NO_BACKSLASHES : dialect;
   }
 
   /** Returns the error, or null. */

@@ -34,6 +34,7 @@ public final class ConnectionSource {
 
   private final String resource;
   private final DataSource pool;
+  private final boolean acceptsAnyDriver;
   private final Map<Connection, Session> sessions =
       Collections.synchronizedMap(new WeakHashMap<>());
   private final AtomicInteger demand = new AtomicInteger(); // Borrowed or waited for.
@@ -43,9 +44,10 @@ public final class ConnectionSource {
   private volatile DriverConnection.Api api;
   private volatile boolean borrowAhead;
 
-  public ConnectionSource(String resource, DataSource pool) {
+  public ConnectionSource(String resource, DataSource pool, boolean acceptsAnyDriver) {
     this.resource = resource;
     this.pool = pool;
+    this.acceptsAnyDriver = acceptsAnyDriver;
     borrowAhead = pool.getClass().getName().equals("com.zaxxer.hikari.HikariDataSource");
   }
 
@@ -104,7 +106,7 @@ public final class ConnectionSource {
       DriverConnection.Api known = api;
       if (known == null || !pooled.isWrapperFor(known.type())) {
         refuseDriverPool(pooled);
-        known = DriverConnection.detect(resource, pooled);
+        known = DriverConnection.detect(resource, pooled, acceptsAnyDriver);
         api = known;
       }
       DriverConnection driver = new DriverConnection(known, pooled);

@@ -5,6 +5,7 @@ import static java.util.concurrent.TimeUnit.NANOSECONDS;
 import assent.AbortedException;
 import assent.BranchCause;
 import assent.internal.drivers.DatabaseErrors;
+import assent.internal.transport.Background;
 import assent.internal.transport.Deadlines;
 import assent.internal.values.Dialect;
 import assent.internal.values.Screening;
@@ -21,6 +22,9 @@ import java.util.Set;
 
 /** Decides which statements may run in a branch, and records what prevents its commit. */
 public final class Guard {
+  /** How long a rollback waits for a cancelled statement before it closes the connection. */
+  private static final Duration STATEMENT_WAIT = Duration.ofSeconds(1);
+
   /** A call that has been admitted: the SQL to send, and its transaction control statements. */
   public record Admitted(String sql, List<Screening.Command> commands) {
     /** Whether an error in screening, or a savepoint, could hide the end of the transaction. */
@@ -177,12 +181,24 @@ public final class Guard {
     }
   }
 
-  synchronized List<Statement> runningStatements() {
+  /** False if a call keeps running. Closing the connection then rolls the work back. */
+  boolean stopStatements() {
+    for (Statement statement : runningStatements()) {
+      try {
+        statement.cancel();
+      } catch (SQLException | RuntimeException e) {
+        Background.LOG.log(System.Logger.Level.DEBUG, resource + ": cancel failed", e);
+      }
+    }
+    return awaitIdle(STATEMENT_WAIT);
+  }
+
+  private synchronized List<Statement> runningStatements() {
     return running.stream().filter(Objects::nonNull).toList();
   }
 
   /** False if a call is still running after the timeout. */
-  synchronized boolean awaitIdle(Duration timeout) {
+  private synchronized boolean awaitIdle(Duration timeout) {
     Deadline giveUp = Deadlines.after(timeout);
     try {
       while (!running.isEmpty() && !giveUp.isExpired()) {

@@ -62,6 +62,15 @@ public final class Lease {
     return discarded.get();
   }
 
+  /** Whether Connection.setReadOnly is in effect, which a driver may treat as a mere hint. */
+  public boolean asksForReadOnly() {
+    try {
+      return pooled.isReadOnly();
+    } catch (SQLException closed) {
+      return false;
+    }
+  }
+
   /** Whether the application has the driver's connection, whose calls pass no guard. */
   public boolean isExposed() {
     return exposed;

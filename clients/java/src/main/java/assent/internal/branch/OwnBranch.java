@@ -6,28 +6,22 @@ import assent.InvalidRequestException;
 import assent.internal.drivers.DatabaseErrors;
 import assent.internal.generated.ErrorTable.Phase;
 import assent.internal.transport.Background;
-import assent.internal.values.Dialect;
-import assent.internal.values.Screening;
 import assent.v1.Common.AppHeld;
 import assent.v1.Common.BranchStatements;
 import assent.v1.Common.Finisher;
 import assent.v1.Common.Ticket;
 import java.sql.SQLException;
 import java.sql.Statement;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.locks.ReentrantLock;
-import java.util.stream.Stream;
 
 /**
  * The life cycle of an app-held branch (docs/internals/protocols.md 5). A branch that may be
- * prepared is never ended before the outcome is known. Failures are recorded in its guard.
+ * prepared is never ended before the outcome is known. Failures are recorded in its guard. It may
+ * begin as a local transaction, and then either ends as one or is promoted.
  */
 public final class OwnBranch {
-  /** How long a rollback waits for a cancelled statement before it closes the connection. */
-  private static final Duration STATEMENT_WAIT = Duration.ofSeconds(1);
-
   private enum State {
     /** The connection is reserved, and no branch is begun on it. */
     TAKEN,
@@ -49,6 +43,10 @@ public final class OwnBranch {
     T run(String sql) throws SQLException;
   }
 
+  private interface Step {
+    void run() throws SQLException;
+  }
+
   private final String resource;
   private final Lease lease;
   private final Session session;
@@ -57,6 +55,7 @@ public final class OwnBranch {
   private final ReentrantLock starting = new ReentrantLock(); // A timeout may abandon it meanwhile.
   private volatile State state = State.TAKEN;
   private volatile boolean used;
+  private volatile LocalTransaction local; // Null if it has none, or after the promotion.
   private volatile Finish finish = Finish.NOT_TRIED;
 
   private OwnBranch(Lease lease) {
@@ -77,10 +76,6 @@ public final class OwnBranch {
     }
     try {
       branch.sql.take(fresh);
-      long handshake = lease.driver().handshakeId();
-      if (!branch.session.isIdentified(handshake)) {
-        branch.session.identify(branch.sql.queryConnectionId(), handshake);
-      }
       return branch;
     } catch (SQLException | RuntimeException e) {
       BranchCause cause = branch.sql.causeOf(Phase.STATEMENT, e);
@@ -119,6 +114,10 @@ public final class OwnBranch {
     return state == State.WORKING;
   }
 
+  public boolean isLocal() {
+    return local != null;
+  }
+
   public boolean isPrepared() {
     return state == State.PREPARED;
   }
@@ -132,11 +131,26 @@ public final class OwnBranch {
     return finish;
   }
 
+  /** Reads the id of the session, unless it is known. */
+  public void identify() {
+    step("its connection can't be enlisted", () -> {
+      if (state != State.OVER) {
+        sql.identifySession();
+      }
+    });
+  }
+
   /** Only a branch that Begin registers can vote itself. */
   public AppHeld describe(Finisher finisher, boolean votes) {
+    identify();
     AppHeld.Builder held = session.describe().setFinisher(finisher);
     boolean tells = lease.driver().isPostgresql();
-    return (votes ? held.setMark(session.mark()).setTells(tells).setPlans(tells) : held).build();
+    boolean markLasts = session.isMarked() || !tells || !guard.hasSavepoints();
+    if (local != null) {
+      held.setPromoted(true).setLocalName(local.name());
+    }
+    return (votes && markLasts ? held.setMark(session.mark()).setTells(tells).setPlans(tells)
+        : held).build();
   }
 
   public boolean mayCommitInOnePhase() {
@@ -150,6 +164,10 @@ public final class OwnBranch {
           resource + " is a " + kind + " resource, but its DataSource connects to another kind "
           + "of database: check the name given to AssentDataSource");
     }
+    if (local != null && statements.getSteps().getPromoteCount() == 0) {
+      throw new InvalidRequestException(resource + ": the servers are too old to promote a local "
+          + "transaction: upgrade the coordinators and agents, or turn ClientOptions.localFirst off");
+    }
     sql.statements = statements;
     sql.steps = statements.hasSteps() ? statements.getSteps()
         : FallbackSteps.of(statements, lease.driver().isPostgresql(), newGid, session.mark());
@@ -158,41 +176,72 @@ public final class OwnBranch {
 
   /** Begins the registered branch. */
   public void begin() {
-    starting.lock();
-    try {
+    start(() -> {
+      if (sql.checkAndMark()) {
+        session.noteMarked();
+      }
+      if (sql.steps.getSerializable()) {
+        guard.requireSerializable();
+      }
+      sql.begin();
+    });
+  }
+
+  /** Begins the database's own transaction. */
+  public void beginUnpromoted() {
+    start(() -> {
+      local = new LocalTransaction(sql);
+      local.begin();
+    });
+  }
+
+  private void start(Step begin) {
+    step("its connection could not begin a branch", () -> {
       if (isWaiting()) {
         used = true;
-        checkAndMark();
-        if (sql.steps.getSerializable()) {
-          guard.requireSerializable();
-        }
-        sql.begin();
+        begin.run();
         state = State.WORKING;
       }
+    });
+  }
+
+  /** Makes the local transaction the registered branch. */
+  public void promote() {
+    step("its transaction could not be promoted", () -> {
+      if (state != State.WORKING) {
+        throw Guard.lateWork(resource);
+      }
+      sql.checkStillOpen();
+      sql.promote();
+      local = null;
+    });
+  }
+
+  /** Whether it is a local transaction that needs no promotion, because it can't write. */
+  public boolean isKeptReadOnly() {
+    boolean[] kept = {false};
+    step("its access mode is not known",
+        () -> kept[0] = local != null && lease.asksForReadOnly() && sql.isKeptReadOnly());
+    return kept[0];
+  }
+
+  /** A failure is final. A transaction that has begun is left to {@link #abandon}. */
+  private void step(String problem, Step step) {
+    starting.lock();
+    try {
+      step.run();
     } catch (SQLException | RuntimeException e) {
       BranchCause cause = sql.causeOf(Phase.STATEMENT, e);
-      guard.explain(
-          DatabaseErrors.failure(resource, "its connection could not begin a branch", cause, e));
+      guard.explain(DatabaseErrors.failure(resource, problem, cause, e));
       guard.seal();
-      giveBack(cause != BranchCause.NOT_PRIMARY && cause != BranchCause.CONNECTION_LOST);
+      if (state == State.TAKEN) {
+        giveBack(cause != BranchCause.NOT_PRIMARY && cause != BranchCause.CONNECTION_LOST);
+      } else if (cause == BranchCause.NOT_PRIMARY) {
+        lease.noteRefusal();
+      }
       throw guard.failure(false);
     } finally {
       starting.unlock();
-    }
-  }
-
-  private void checkAndMark() throws SQLException {
-    int generation = lease.source().generation();
-    String check = session.needsCheck(generation) ? sql.statements.getCheckPrimary() : "";
-    String mark = session.isMarked() ? "" : sql.statements.getMark();
-    if (!check.isEmpty() || !mark.isEmpty()) {
-      sql.runAll(Stream.of(check, mark).filter(one -> !one.isEmpty()).toList());
-    }
-    if (!check.isEmpty()) {
-      session.noteChecked(generation);
-    }
-    if (!mark.isEmpty()) {
-      session.noteMarked();
     }
   }
 
@@ -212,7 +261,8 @@ public final class OwnBranch {
       List<Guard.Admitted> admitted = new ArrayList<>(texts.size());
       boolean needsMarker = session.isExposed();
       for (String text : texts) {
-        admitted.add(guard.screen(text, dialectOf(text), rewritable));
+        admitted.add(guard.screen(text, sql.dialectOf(text, guard.isSerializable()),
+            rewritable));
         needsMarker |= admitted.get(admitted.size() - 1).needsMarker();
       }
       sql.checkStillOpen();
@@ -231,14 +281,6 @@ public final class OwnBranch {
     }
   }
 
-  /** The drivers of MariaDB and MySQL hide the SQL mode, so it is queried where it matters. */
-  private Dialect dialectOf(String text) throws SQLException {
-    Dialect dialect = lease.driver().dialect();
-    return dialect == Dialect.MYSQL && Screening.dependsOnSqlMode(text, guard.isSerializable())
-        && sql.run("SELECT @@session.sql_mode").contains("NO_BACKSLASH_ESCAPES")
-        ? Dialect.MYSQL_NO_BACKSLASHES : dialect;
-  }
-
   /** Prevents the commit, unless a rollback to a savepoint follows. */
   public void statementFailed(Throwable error) {
     BranchCause cause = sql.causeOf(Phase.STATEMENT, error);
@@ -250,7 +292,7 @@ public final class OwnBranch {
   }
 
   public void prepare() {
-    if (state != State.WORKING) {
+    if (state != State.WORKING || local != null) {
       return;
     }
     try {
@@ -319,6 +361,16 @@ public final class OwnBranch {
     }
   }
 
+  /** See {@link LocalTransaction#commit}. */
+  public AbortedException commitUnpromoted() {
+    state = State.ENDING;
+    try {
+      return local.commit();
+    } finally {
+      giveBack(true);
+    }
+  }
+
   /** Gives the work up, unless it may be prepared. */
   public void abandon() {
     starting.lock();
@@ -327,7 +379,8 @@ public final class OwnBranch {
       if (state == State.TAKEN) {
         giveBack(true);
       } else if (state == State.WORKING) {
-        giveBack(!lease.isDiscarded() && stopStatements() && sql.abandon() && !wasDemoted());
+        giveBack(!lease.isDiscarded() && guard.stopStatements()
+            && (local != null ? local.rollBack() : sql.abandon() && !wasDemoted()));
       }
     } finally {
       starting.unlock();
@@ -343,18 +396,6 @@ public final class OwnBranch {
     if (lease.isExposed() && (state == State.TAKEN || state == State.WORKING)) {
       lease.discard();
     }
-  }
-
-  /** False if a call keeps running. Closing the connection then rolls the work back. */
-  private boolean stopStatements() {
-    for (Statement statement : guard.runningStatements()) {
-      try {
-        statement.cancel();
-      } catch (SQLException | RuntimeException e) {
-        Background.LOG.log(System.Logger.Level.DEBUG, resource + ": cancel failed", e);
-      }
-    }
-    return guard.awaitIdle(STATEMENT_WAIT);
   }
 
   /** Whether the work failed because the server is read-only. If so, the failure then says so. */

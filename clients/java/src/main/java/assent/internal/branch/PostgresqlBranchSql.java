@@ -21,6 +21,7 @@ final class PostgresqlBranchSql extends BranchSql {
   private boolean trapped;
   private boolean trapInSavepoint; // A rollback to that savepoint may have removed it.
   private boolean seenOpen;
+  private boolean markPending; // The session's mark lasts only if this transaction is prepared.
 
   PostgresqlBranchSql(Lease lease) {
     super(lease);
@@ -70,8 +71,33 @@ final class PostgresqlBranchSql extends BranchSql {
   }
 
   @Override
+  void leaveAutoCommit() throws SQLException {
+    setAutoCommit(false);
+  }
+
+  @Override
+  void promote() throws SQLException {
+    markPending = checkAndMark();
+    String identity = run(String.join("; ", steps.getPromoteList()), true);
+    if (identity.isEmpty()) {
+      throw new SQLException("the steps of the promotion did not identify the transaction");
+    }
+    statements = Placeholders.fill(statements, identity);
+    steps = statements.getSteps();
+    marked = true;
+    seenOpen = true;
+  }
+
+  @Override
+  boolean isKeptReadOnly() throws SQLException {
+    // After a query, the transaction can no longer be made writable.
+    return run("SELECT (current_setting('transaction_read_only')::boolean "
+        + "AND txid_current_if_assigned() IS NULL)::int").equals("1");
+  }
+
+  @Override
   void mark(boolean inSavepoint) throws SQLException {
-    boolean trap = lease.isExposed() && !trapped;
+    boolean trap = lease.isExposed() && !trapped && !steps.getCommitTrap().isEmpty();
     if (trap) {
       unsent.add(steps.getCommitTrap());
     }
@@ -110,6 +136,9 @@ final class PostgresqlBranchSql extends BranchSql {
     prepareSent = true;
     if (statements.getPrepareTells()) {
       vote(sql, statements.getPrepareList(), steps.getPrepareCheckPlan());
+      if (markPending && voteToken != null) {
+        session.noteMarked();
+      }
       return;
     }
     if (marked) {

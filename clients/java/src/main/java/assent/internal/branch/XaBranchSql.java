@@ -13,10 +13,15 @@ import java.util.List;
  * primary never sees, so each is preceded by check_primary.
  */
 final class XaBranchSql extends BranchSql {
+  private static final int NO_SUCH_TABLE = 1146;
+  private static final int TABLE_ACCESS_DENIED = 1142;
+
+  private final long handshakeId;
   private boolean autoCommitSuspended;
 
   XaBranchSql(Lease lease) {
     super(lease);
+    handshakeId = lease.driver().handshakeId();
   }
 
   @Override
@@ -32,26 +37,22 @@ final class XaBranchSql extends BranchSql {
     List<String> begin = statements.getBeginList();
     for (int i = 0; i < begin.size(); i++) {
       try {
-        run(begin.get(i));
+        start(begin.get(i));
       } catch (SQLException e) {
         if (i > 0) { // An earlier statement has started the branch, or has set its level.
           lease.discard();
         }
-        if (DatabaseErrors.has(Condition.IN_TRANSACTION, Phase.STATEMENT, e)) {
-          throw new SQLException(IN_TRANSACTION, "25001", e);
-        }
         throw e;
       }
     }
-    if (lease.driver().reconnectsInAutoCommit()) {
-      suspendAutoCommit();
-    }
+    leaveAutoCommit();
   }
 
   /** Only after XA START has succeeded: restoring the mode would commit a local transaction. */
-  private void suspendAutoCommit() throws SQLException {
+  @Override
+  void leaveAutoCommit() throws SQLException {
     try {
-      if (lease.connection().getAutoCommit()) {
+      if (!lease.driver().allowsXaInAutoCommit() && lease.connection().getAutoCommit()) {
         lease.connection().setAutoCommit(false);
         autoCommitSuspended = true;
       }
@@ -59,6 +60,30 @@ final class XaBranchSql extends BranchSql {
       lease.discard();
       throw e;
     }
+  }
+
+  @Override
+  void promote() throws SQLException {
+    if (checkAndMark()) {
+      session.noteMarked();
+    }
+    try {
+      runAll(steps.getPromoteList());
+    } catch (SQLException e) {
+      if (e.getErrorCode() != NO_SUCH_TABLE && e.getErrorCode() != TABLE_ACCESS_DENIED) {
+        throw e;
+      }
+      throw new SQLException(e.getMessage() + ": run `assentctl doctor`, and give the "
+          + "application's user INSERT and UPDATE on the table assent_names", e.getSQLState(),
+          e.getErrorCode(), e);
+    }
+  }
+
+  /** The name of the variable depends on the server's version. */
+  @Override
+  boolean isKeptReadOnly() throws SQLException {
+    return !run("SHOW SESSION VARIABLES WHERE Variable_name IN ('tx_read_only', "
+        + "'transaction_read_only') AND Value = 'ON'").isEmpty();
   }
 
   @Override
@@ -71,7 +96,7 @@ final class XaBranchSql extends BranchSql {
   /** A driver with failover reconnects, even in calls that report no error. */
   @Override
   void checkStillOpen() throws SQLException {
-    if (!session.isIdentified(lease.driver().handshakeId())) {
+    if (lease.driver().handshakeId() != handshakeId) {
       throw new SQLException("the driver has reconnected, which has ended the branch", "08003");
     }
   }

@@ -31,16 +31,20 @@ public final class DriverConnection {
   /** The extensions of one driver. Only PostgreSQL's has other getters. */
   public record Api(Class<?> type, Method handshakeId, Map<String, Method> getters) {}
 
+  /** Any other driver, which only the test mode accepts. */
+  private static final Api OTHER = new Api(Connection.class, null, Map.of());
+
   private final Api api;
   private final Connection connection;
 
   public DriverConnection(Api api, Connection pooled) throws SQLException {
     this.api = api;
-    this.connection = (Connection) pooled.unwrap(api.type());
+    this.connection = api == OTHER ? pooled : (Connection) pooled.unwrap(api.type());
   }
 
   /** Finds the driver of a connection. */
-  public static Api detect(String resource, Connection pooled) throws SQLException {
+  public static Api detect(String resource, Connection pooled, boolean acceptAny)
+      throws SQLException {
     for (ClassLoader loader : Arrays.asList(pooled.getMetaData().getClass().getClassLoader(),
         Thread.currentThread().getContextClassLoader(), DriverConnection.class.getClassLoader())) {
       for (Map.Entry<String, String> driver : DRIVERS) {
@@ -50,10 +54,14 @@ public final class DriverConnection {
         }
       }
     }
+    if (acceptAny) {
+      return OTHER;
+    }
     throw new InvalidRequestException(resource + ": the JDBC driver '"
         + pooled.getMetaData().getDriverName() + "' " + pooled.getMetaData().getDriverVersion()
         + " is not supported, or its pool hides it from unwrap(): use pgJDBC 42.5, MariaDB "
-        + "Connector/J 2.7, MySQL Connector/J 8.0.33, or a later version");
+        + "Connector/J 2.7, MySQL Connector/J 8.0.33, or a later version. Tests on another "
+        + "database need the test mode (ClientOptions.testMode, or assent.test-mode in Spring)");
   }
 
   private static Api load(String name, String idMethod, ClassLoader loader) {
@@ -77,22 +85,32 @@ public final class DriverConnection {
     return api.type().getName().equals(POSTGRESQL);
   }
 
+  /** Whether the database is MariaDB or MySQL. */
+  public boolean usesXa() {
+    return api != OTHER && !isPostgresql();
+  }
+
   /**
-   * MySQL Connector/J assumes that no transaction is open in autocommit mode. It may then change
-   * hosts, or reconnect inside a call and run that statement in the new session.
+   * Whether a transaction may run in autocommit mode. MySQL Connector/J assumes that none is open
+   * then, and may change hosts, or reconnect inside a call and run it in the new session.
    */
-  public boolean reconnectsInAutoCommit() {
-    return api.type().getName().equals(MYSQL);
+  public boolean allowsXaInAutoCommit() {
+    return usesXa() && !api.type().getName().equals(MYSQL);
   }
 
   /** It changes when the driver reconnects. */
   public long handshakeId() {
-    return ((Number) invoke(api.handshakeId())).longValue();
+    return api == OTHER ? 0 : ((Number) invoke(api.handshakeId())).longValue();
   }
 
   /** PostgreSQL: whether the server has reported that no transaction is open. */
   public boolean isIdle() {
     return get("getTransactionState").toString().equals("IDLE");
+  }
+
+  /** Whether PostgreSQL has reported that the open transaction can only roll back. */
+  public boolean hasFailedTransaction() {
+    return isPostgresql() && get("getTransactionState").toString().equals("FAILED");
   }
 
   /**
@@ -107,7 +125,7 @@ public final class DriverConnection {
 
   public Dialect dialect() {
     if (!isPostgresql()) {
-      return Dialect.MYSQL;
+      return usesXa() ? Dialect.MYSQL : Dialect.POSTGRESQL;
     }
     return "off".equals(
             ((Map<?, ?>) get("getParameterStatuses")).get("standard_conforming_strings"))

@@ -58,6 +58,10 @@ final class AgentWork {
   }
 
   private AgentBranch create(String resource, BranchOptions options) {
+    if (unit.cluster.isInTestMode()) {
+      throw new InvalidRequestException(
+          resource + ": a statement through an agent: " + Cluster.NOT_IN_TEST_MODE);
+    }
     if (unit.own.used().stream().anyMatch(branch -> branch.resource().equals(resource))) {
       throw new InvalidRequestException(resource + " uses a JDBC connection in this transaction, "
           + "whose changes the agent would not see: execute the statement there");

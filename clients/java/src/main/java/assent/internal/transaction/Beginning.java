@@ -32,13 +32,19 @@ final class Beginning {
   /** Equal for interchangeable requests; null if it can't be begun ahead. */
   private final List<Object> kind;
   private final Trace trace;
+  private final boolean promotes;
   private boolean wantsNext;
 
-  Beginning(Cluster cluster, Settings options, TransactionIsolation isolation,
-      List<OwnBranch> own, boolean onePhase) {
-    this.cluster = cluster;
+  Beginning(RootUnit unit, List<OwnBranch> own, boolean onePhase) {
+    cluster = unit.cluster;
+    promotes = unit.isLocalFirst();
+    Settings options = unit.options;
+    TransactionIsolation isolation = unit.isolation();
+    int timeoutMs = promotes && !options.timeout().isZero()
+        ? Math.max(Deadlines.millis(Deadlines.left(unit.deadline)), 1)
+        : Deadlines.millis(options.timeout());
     BeginRequest.Builder builder = BeginRequest.newBuilder().setLabel(options.label())
-        .setTimeoutMs(Deadlines.millis(options.timeout())).setClientKey(options.key())
+        .setTimeoutMs(timeoutMs).setClientKey(options.key())
         .setClient(cluster.liveness.clientId()).setOnePhase(onePhase).setIsolation(isolation)
         .setProtocol(options.wireProtocol());
     List<Object> traits = new ArrayList<>(List.of(options.label(), options.timeout(),
@@ -51,8 +57,8 @@ final class Beginning {
     }
     request = builder.build();
     trace = new Trace(options.traceparent());
-    kind = options.key().isEmpty() && options.traceparent().isEmpty() && !isSnapshot() ? traits
-        : null;
+    kind = options.key().isEmpty() && options.traceparent().isEmpty() && !isSnapshot() && !promotes
+        ? traits : null;
   }
 
   String traceparent() {
@@ -85,9 +91,10 @@ final class Beginning {
         && failure.detail().getReason() != Reason.REASON_NOT_LEADER;
     BeginReply reply;
     try {
-      reply = cluster.coordinators
+      PromotionGate.Call<BeginReply> begin = retryFor -> cluster.coordinators
           .call(trace.on(Verb.BEGIN), isSnapshot() ? Routes.FIRST_GROUP : null)
-          .unless(refused).send(request, cluster.timeouts.begin());
+          .unless(refused).send(request, retryFor);
+      reply = promotes ? cluster.promotions.pass(begin) : begin.send(cluster.timeouts.begin());
     } catch (CallFailure failure) {
       if (refused.test(failure)) {
         return null;

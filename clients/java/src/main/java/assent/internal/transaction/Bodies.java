@@ -3,6 +3,7 @@ package assent.internal.transaction;
 import assent.AbortedException;
 import assent.AssentException;
 import assent.InvalidRequestException;
+import assent.Outcome;
 import assent.Result;
 import assent.Work;
 import assent.internal.drivers.DatabaseErrors;
@@ -13,6 +14,7 @@ import assent.internal.values.Causes;
 import io.grpc.Deadline;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
 
@@ -38,6 +40,9 @@ public final class Bodies {
     while (true) {
       RootUnit unit = units.get();
       if (!(unit instanceof SnapshotUnit)) {
+        if (unit instanceof TestModeUnit && isNested()) {
+          return runInOuter(work);
+        }
         refuseNesting();
       }
       try {
@@ -63,11 +68,26 @@ public final class Bodies {
     });
   }
 
+  /** The test mode: the work becomes part of a test's own transaction. */
+  private static <T, E extends Exception> Done<T> runInOuter(Work<T, E> work) throws E {
+    Unit outer = Scope.current();
+    try {
+      return new Done<>(work.call(outer.transaction()),
+          new Result(outer.gtrid, Outcome.COMMITTED, true, List.of(), Replies.NO_ABORT, false));
+    } catch (Throwable error) {
+      outer.setRollbackOnly();
+      throw error;
+    }
+  }
+
+  private static boolean isNested() {
+    return Scope.current() != null && !Scope.current().hasEnded();
+  }
+
   /** A framework would keep using the outer transaction's sessions. */
   static void refuseNesting() {
-    Unit outer = Scope.current();
-    if (outer != null && !outer.hasEnded()) {
-      throw new InvalidRequestException("this thread is already in " + outer + ": use "
+    if (isNested()) {
+      throw new InvalidRequestException("this thread is already in " + Scope.current() + ": use "
           + "AssentClient.current(), or suspend it with the TransactionManager first");
     }
   }

@@ -15,9 +15,13 @@ import java.util.concurrent.ConcurrentHashMap;
 
 /** What all transactions of one client share. */
 public final class Cluster implements AutoCloseable {
+  static final String NOT_IN_TEST_MODE = "it needs a cluster, and the client is in test mode: "
+      + "use JDBC, or run this test with a cluster";
   private static final Duration EXPIRY_INTERVAL = Duration.ofMillis(250);
 
   final Timeouts timeouts;
+  final boolean localFirst;
+  final PromotionGate promotions;
   final Coordinators coordinators;
   final Agents agents;
   final Reports reports;
@@ -28,10 +32,14 @@ public final class Cluster implements AutoCloseable {
   final Map<String, String> kinds = new ConcurrentHashMap<>();
   final Set<Unit> openUnits = ConcurrentHashMap.newKeySet();
   final Admission admission = new Admission();
+  private final boolean testMode;
   private final Thread exitHook;
 
   public Cluster(ClientOptions options) {
     timeouts = options.timeouts();
+    localFirst = options.localFirst();
+    testMode = options.testMode();
+    promotions = new PromotionGate(options.promotionTimeout());
     coordinators = new Coordinators(options.coordinators(), options.tls(), timeouts.attempt());
     try {
       agents = new Agents(options, coordinators);
@@ -45,6 +53,17 @@ public final class Cluster implements AutoCloseable {
     background.every(EXPIRY_INTERVAL, this::expireUnits);
     exitHook = new Thread(reports::flush, "assent-exit");
     Runtime.getRuntime().addShutdownHook(exitHook);
+    if (testMode) {
+      coordinators.disable(NOT_IN_TEST_MODE);
+      Background.LOG.log(System.Logger.Level.WARNING, "Assent is in test mode: transactions on "
+          + "several databases or services are not atomic. Do not use it in production");
+    } else if (localFirst) { // Loading gRPC could use up the first promotion's timeout.
+      background.later(Duration.ZERO, coordinators::connect);
+    }
+  }
+
+  public boolean isInTestMode() {
+    return testMode;
   }
 
   private void expireUnits() {

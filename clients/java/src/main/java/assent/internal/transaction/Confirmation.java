@@ -52,7 +52,7 @@ final class Confirmation {
     if (!missing.isEmpty()) {
       return withoutCommitted(Verdict.await(decided, missing, this::poll));
     }
-    if (known.pending().isEmpty() || committed.size() < unit.own.used().size()
+    if (known.pending().isEmpty() || committed.size() < unit.own.usedBranches().size()
         || !unit.options.waitApplied()) {
       return known;
     }

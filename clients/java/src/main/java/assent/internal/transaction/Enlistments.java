@@ -4,6 +4,7 @@ import assent.AbortedException;
 import assent.AssentException;
 import assent.HeuristicException;
 import assent.InvalidRequestException;
+import assent.OutcomeUnknownException;
 import assent.Result;
 import assent.internal.branch.ConnectionSource;
 import assent.internal.branch.Lease;
@@ -73,7 +74,12 @@ public final class Enlistments {
       return;
     }
     locked(() -> {
-      if (branch.isWaiting()) {
+      if (branch.isWaiting() && unit.keepsNextConnectionLocal()) {
+        branch.beginUnpromoted();
+      } else if (branch.isWaiting() && unit.isLocalFirst()) {
+        unit.ensureBegun();
+        begin(branch);
+      } else if (branch.isWaiting()) {
         if (unit.gtrid.isEmpty()) {
           start = UsageHistory.Start.of(branch.lease().source(), sql);
           unit.cluster.usage.predict(start).forEach(this::borrowAhead);
@@ -146,6 +152,7 @@ public final class Enlistments {
     try {
       OwnBranch branch = OwnBranch.take(borrowed, true);
       if (spare) {
+        branch.identify(); // A broken one is dropped here, and does not fail the transaction.
         spares.add(branch);
       }
       return add(branch);
@@ -173,6 +180,12 @@ public final class Enlistments {
           + "transaction, which a JDBC connection would not see: use only one of the two");
     }
     if (branch.gid().isEmpty()) {
+      if (unit.isLocalFirst() && branch.lease().asksForReadOnly()) {
+        branch.beginUnpromoted(); // Its server may be a standby, which has no branches.
+        if (branch.isKeptReadOnly()) {
+          return;
+        }
+      }
       try {
         EnlistReply reply = unit.cluster.agents.first(unit.gtrid, resource, Verb.ENLIST,
             EnlistRequest.newBuilder().setGtrid(unit.gtrid).setToken(unit.token)
@@ -185,7 +198,18 @@ public final class Enlistments {
         throw Failures.atAgent(failure, unit.gtrid, resource);
       }
     }
-    branch.begin();
+    if (branch.isLocal()) {
+      branch.promote();
+    } else {
+      branch.begin();
+    }
+  }
+
+  /** The connections that the deferred Begin registers. */
+  List<OwnBranch> toRegister() {
+    return branches.stream().filter(branch -> branch.isLocal() ? !branch.isKeptReadOnly()
+        : branch.isWaiting() && !(unit.isLocalFirst() && branch.lease().asksForReadOnly()))
+        .toList();
   }
 
   List<OwnBranch> all() {
@@ -194,6 +218,11 @@ public final class Enlistments {
 
   List<OwnBranch> used() {
     return branches.stream().filter(OwnBranch::isUsed).toList();
+  }
+
+  /** The used connections without those that run a local transaction. */
+  List<OwnBranch> usedBranches() {
+    return branches.stream().filter(branch -> branch.isUsed() && !branch.isLocal()).toList();
   }
 
   /** The tickets of sessions that vote for themselves, and of unused branches. */
@@ -221,7 +250,7 @@ public final class Enlistments {
   }
 
   void prepare() {
-    unit.cluster.background.together(used(), OwnBranch::prepare);
+    unit.cluster.background.together(usedBranches(), OwnBranch::prepare);
   }
 
   /** After the work has succeeded. */
@@ -243,6 +272,23 @@ public final class Enlistments {
     if (result.committed() || result.aborted()) {
       unit.cluster.background.together(branches.stream().filter(OwnBranch::isPrepared).toList(),
           result.committed() ? OwnBranch::commit : OwnBranch::rollBack);
+    }
+    if (result.committed()) {
+      branches.stream().filter(branch -> branch.isLocal() && branch.isWorking())
+          .forEach(Enlistments::endReader);
+    }
+  }
+
+  /** It has written nothing, so its failure does not change the outcome. */
+  private static void endReader(OwnBranch reader) {
+    AssentException failure;
+    try {
+      failure = reader.commitUnpromoted();
+    } catch (OutcomeUnknownException e) {
+      failure = e;
+    }
+    if (failure != null) {
+      Background.LOG.log(System.Logger.Level.INFO, failure.getMessage());
     }
   }
 

@@ -4,6 +4,8 @@ import static java.util.concurrent.TimeUnit.MILLISECONDS;
 
 import assent.Abort;
 import assent.AbortCause;
+import assent.AbortedException;
+import assent.CommitProtocol;
 import assent.Outcome;
 import assent.Result;
 import assent.internal.branch.ConnectionSource;
@@ -68,6 +70,17 @@ public class RootUnit extends Unit {
   }
 
   @Override
+  boolean isLocalFirst() {
+    return cluster.localFirst && options.key().isEmpty() && options.resources().isEmpty()
+        && !options.serializable() && options.protocol() != CommitProtocol.THREE_PHASE;
+  }
+
+  @Override
+  boolean keepsNextConnectionLocal() {
+    return isLocalFirst() && calls == null && own.used().isEmpty();
+  }
+
+  @Override
   void open() {
     sources.forEach(source -> own.connection(source, null));
     if (!options.key().isEmpty() || !options.resources().isEmpty()) {
@@ -91,12 +104,12 @@ public class RootUnit extends Unit {
   }
 
   private void sendBegin() {
-    List<OwnBranch> taken = own.all().stream().filter(OwnBranch::isWaiting).toList();
+    List<OwnBranch> taken = own.toRegister();
     // A one-phase gtrid loses presumed abort, so it is requested only where it can be used.
-    boolean mayUseOnePhase = options.onePhase() && !options.serializable()
+    boolean mayUseOnePhase = options.onePhase() && !isLocalFirst() && !options.serializable()
         && options.key().isEmpty() && options.resources().isEmpty() && !exported && !locking
         && taken.size() == 1 && taken.get(0).mayCommitInOnePhase();
-    Beginning beginning = new Beginning(cluster, options, isolation(), taken, mayUseOnePhase);
+    Beginning beginning = new Beginning(this, taken, mayUseOnePhase);
     BeginReply reply = beginning.obtain(taken.stream().anyMatch(own::isSpare));
     if (reply == null) { // A paused resource that the work may never use must not delay it.
       own.releaseSpares();
@@ -115,6 +128,7 @@ public class RootUnit extends Unit {
       RegisteredBranch branch = reply.getBranches(planned + i);
       taken.get(i).register(branch.getGid(), branch.getKind(), branch.getStatements());
     }
+    taken.stream().filter(OwnBranch::isLocal).forEach(OwnBranch::promote);
   }
 
   @Override
@@ -143,8 +157,9 @@ public class RootUnit extends Unit {
 
   @Override
   void complete() {
-    if (calls == null) { // It has done nothing.
-      result = new Result("", Outcome.COMMITTED, true, List.of(), Replies.NO_ABORT, false);
+    if (calls == null) {
+      commitLocalTransactions();
+      result = new Result(gtrid, Outcome.COMMITTED, true, List.of(), Replies.NO_ABORT, false);
       return;
     }
     if (onePhase != null) {
@@ -157,6 +172,21 @@ public class RootUnit extends Unit {
     }
     Verdict.requireCommitted(result, onePhase == null ? null : onePhase.failure(),
         () -> Confirmation.heuristic(cluster, result));
+  }
+
+  /** Without a Begin it has at most one. */
+  void commitLocalTransactions() {
+    for (OwnBranch branch : own.used()) {
+      AbortedException failure = branch.commitUnpromoted();
+      if (failure != null) {
+        failCommit(failure);
+      }
+    }
+  }
+
+  final void failCommit(AbortedException failure) {
+    result = Replies.aborted(gtrid, failure.abort());
+    throw failure;
   }
 
   private Result sendCommit() {

@@ -79,6 +79,16 @@ public abstract class Unit {
 
   abstract Finisher finisher();
 
+  /** Whether the next connection to be used runs its database's own transaction. */
+  boolean keepsNextConnectionLocal() {
+    return false;
+  }
+
+  /** Whether it begins without a coordinator, and is promoted when it needs one. */
+  boolean isLocalFirst() {
+    return false;
+  }
+
   /** Prepares the own connections. A failure is thrown, or left in their guards. */
   void prepare() {
     own.prepare();

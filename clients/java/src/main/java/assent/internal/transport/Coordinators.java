@@ -2,6 +2,7 @@ package assent.internal.transport;
 
 import static java.util.concurrent.TimeUnit.NANOSECONDS;
 
+import assent.InvalidRequestException;
 import assent.Tls;
 import assent.internal.values.Checks;
 import assent.internal.values.Environment;
@@ -32,6 +33,7 @@ public final class Coordinators implements AutoCloseable {
   private final Map<Address, Node> nodes = new ConcurrentHashMap<>();
   private final BegunAhead ahead = new BegunAhead();
   private volatile boolean closed;
+  private volatile String disabled;
 
   /** The addresses are separated by commas. */
   public Coordinators(String addresses, Tls tls, Duration attemptTimeout) {
@@ -43,6 +45,16 @@ public final class Coordinators implements AutoCloseable {
     this.routes = new Routes(parsed);
     this.attemptTimeout = attemptTimeout;
     parsed.forEach(this::node);
+  }
+
+  /** Starts to connect to every node, and does not wait. */
+  public void connect() {
+    nodes.values().forEach(node -> node.server().connect());
+  }
+
+  /** Makes every later call fail at once, for this reason. */
+  public void disable(String reason) {
+    disabled = reason;
   }
 
   public BegunAhead ahead() {
@@ -122,6 +134,9 @@ public final class Coordinators implements AutoCloseable {
 
     /** Like {@link #send}, with a new request for each attempt. */
     public R sendEach(Supplier<Q> requests, Duration retryFor) throws CallFailure {
+      if (disabled != null) {
+        throw new InvalidRequestException(verb + ": " + disabled);
+      }
       Deadline giveUp = Deadlines.after(retryFor);
       Backoff backoff = new Backoff(PAUSE_MAX);
       Set<Address> tried = new HashSet<>();

@@ -45,6 +45,11 @@ public final class Server implements AutoCloseable {
     return address;
   }
 
+  /** Starts to connect, and does not wait. */
+  void connect() {
+    channel.getState(true);
+  }
+
   String describe(Verb<?, ?> verb) {
     return verb + " at " + role + " " + address;
   }

@@ -1,0 +1,41 @@
+package assent.internal.transaction;
+
+import assent.AbortedException;
+import assent.HeuristicException;
+import assent.internal.branch.OwnBranch;
+import assent.internal.values.Settings;
+import java.util.List;
+import java.util.UUID;
+
+/** A transaction or join of the test mode. Its connections commit one after another. */
+public final class TestModeUnit extends RootUnit {
+  public TestModeUnit(Cluster cluster, Settings options) {
+    super(cluster, options, List.of());
+  }
+
+  @Override
+  boolean keepsNextConnectionLocal() {
+    return true;
+  }
+
+  @Override
+  void ensureBegun() {
+    if (gtrid.isEmpty()) {
+      gtrid = "test-" + UUID.randomUUID();
+    }
+  }
+
+  @Override
+  void commitLocalTransactions() {
+    List<OwnBranch> used = own.used();
+    for (OwnBranch branch : used) {
+      AbortedException failure = branch.commitUnpromoted();
+      if (failure != null && branch == used.get(0)) {
+        failCommit(failure);
+      } else if (failure != null) {
+        throw new HeuristicException("the test mode is not atomic: " + used.get(0).resource()
+            + " has committed, and then " + failure.getMessage(), gtrid, false, failure);
+      }
+    }
+  }
+}
