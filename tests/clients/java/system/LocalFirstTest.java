@@ -241,6 +241,21 @@ final class LocalFirstTest extends Bank {
   }
 
   @Test
+  void aMissingGrantForThePromotionHasARemedy() throws Exception {
+    observe(MY, "CREATE USER IF NOT EXISTS narrow@'127.0.0.1', narrow@localhost");
+    observe(MY, "GRANT ALL ON kept TO narrow@'127.0.0.1', narrow@localhost");
+    HikariDataSource pool = pool(MY);
+    pool.setUsername("narrow");
+    AssentDataSource narrow = new AssentDataSource(client, MY, pool);
+    assertFails(SQLException.class, "INSERT and UPDATE on the table assent_names",
+        () -> client.run(tx -> {
+          run(narrow, insert("a"));
+          run(pg, insert("a"));
+        }));
+    assertKept("", "");
+  }
+
+  @Test
   void duringAnOutageOnlyOnePromotionWaits() throws Exception {
     CountDownLatch probing = new CountDownLatch(1);
     CountDownLatch over = new CountDownLatch(1);

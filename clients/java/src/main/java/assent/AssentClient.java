@@ -187,7 +187,8 @@ public final class AssentClient implements AutoCloseable {
         options.dataSources().stream().map(source -> source.sourceFor(cluster)).toList());
   }
 
-  Cluster cluster() {
+  /** For the integrations of this project. Not a stable API. */
+  public Cluster cluster() {
     return cluster;
   }
 

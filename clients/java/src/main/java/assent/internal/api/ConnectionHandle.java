@@ -35,15 +35,43 @@ public final class ConnectionHandle extends Handle<Connection> {
   private final String resource;
   private final Set<Statement> statements = ConcurrentHashMap.newKeySet();
   private final AtomicBoolean closed = new AtomicBoolean();
+  private final boolean explicit; // Its unit is set by enlist, and not by the calling thread.
   private volatile Unit unit; // The last one in which it was obtained or used.
   private volatile boolean hasStatements;
 
-  private ConnectionHandle(Cluster cluster, Lease lease, Unit unit) {
+  private ConnectionHandle(Cluster cluster, Lease lease, Unit unit, boolean explicit) {
     super(null, lease.connection(), Connection.class);
     this.cluster = cluster;
     this.lease = lease;
     this.resource = lease.source().resource();
     this.unit = unit;
+    this.explicit = explicit;
+  }
+
+  /** A connection for a framework. It is outside any transaction until {@link #enlist}. */
+  public static ConnectionHandle borrow(Cluster cluster, ConnectionSource source)
+      throws SQLException {
+    return new ConnectionHandle(cluster, source.borrow(null), null, true);
+  }
+
+  public Connection connection() {
+    return proxy;
+  }
+
+  /** The calls of any thread belong to the unit, until {@link #leave}. */
+  public void enlist(Unit owner) throws SQLException {
+    try {
+      owner.enlistments().enlist(lease);
+    } catch (AssentException e) {
+      throw asSqlException(e);
+    }
+    unit = owner;
+    hasStatements = false;
+  }
+
+  /** After the unit has ended. */
+  public void leave() {
+    unit = null;
   }
 
   /** In a transaction, all handles of a source share one connection. */
@@ -52,7 +80,7 @@ public final class ConnectionHandle extends Handle<Connection> {
     Unit unit = Scope.current();
     try {
       if (unit == null) {
-        return new ConnectionHandle(cluster, source.borrow(login), null).proxy;
+        return new ConnectionHandle(cluster, source.borrow(login), null, false).proxy;
       }
       checkClient(unit, cluster, source.resource());
       OwnBranch branch = unit.enlistments().connection(source, login);
@@ -62,7 +90,7 @@ public final class ConnectionHandle extends Handle<Connection> {
       if (!branch.lease().retain()) {
         throw Guard.lateWork(source.resource());
       }
-      return new ConnectionHandle(cluster, branch.lease(), unit).proxy;
+      return new ConnectionHandle(cluster, branch.lease(), unit, false).proxy;
     } catch (AssentException e) {
       throw asSqlException(e);
     }
@@ -98,8 +126,8 @@ public final class ConnectionHandle extends Handle<Connection> {
 
   /** The unit to which a call of this thread belongs; null for none. */
   private Unit unitOfCall() throws SQLException {
-    Unit current = Scope.current();
     Unit last = unit;
+    Unit current = explicit ? last : Scope.current();
     if (closed.get()) {
       throw refuse(current, resource + ": the connection is closed");
     }

@@ -10,6 +10,7 @@ import assent.v1.Common.BranchStatements;
 import assent.v1.Common.BranchSteps;
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.sql.SQLTransactionRollbackException;
 import java.sql.Statement;
 import java.util.List;
 import java.util.Objects;
@@ -148,6 +149,14 @@ abstract sealed class BranchSql permits PostgresqlBranchSql, XaBranchSql {
     } catch (SQLException | RuntimeException e) {
       return e;
     }
+  }
+
+  /** Whether the open transaction can still commit after this error of a statement. */
+  final boolean survives(Throwable error) {
+    return error instanceof SQLException && !lease.driver().hasFailedTransaction()
+        && !DatabaseErrors.has(Condition.BRANCH_ROLLED_BACK, Phase.STATEMENT, error)
+        && (lease.driver().usesXa() || lease.driver().isPostgresql()
+            || !(error instanceof SQLTransactionRollbackException));
   }
 
   /** Whether the error says that this is not the session or transaction that was begun. */

@@ -38,6 +38,7 @@ public final class Guard {
   private final Set<String> savepoints = new HashSet<>(); // Those set before the failure.
   private final List<Statement> running = new ArrayList<>(); // Null for other calls.
   private boolean serializable;
+  private boolean tolerant;
   private boolean sealed;
   private boolean fatal;
   private int depth; // Of nested BEGINs.
@@ -57,6 +58,11 @@ public final class Guard {
     return serializable;
   }
 
+  /** From now on, an error prevents the commit only if the database has given up the work. */
+  public synchronized void tolerateCaughtErrors() {
+    tolerant = true;
+  }
+
   synchronized boolean hasSavepoints() {
     return !savepoints.isEmpty();
   }
@@ -73,6 +79,15 @@ public final class Guard {
     }
     if (lost == null && error.abort().branchCause() == BranchCause.CONNECTION_LOST) {
       lost = error;
+    }
+  }
+
+  /** Records the error of a statement that the database has undone by itself. */
+  synchronized void recordUndone(AbortedException error) {
+    if (tolerant && !serializable) {
+      lastFailure = error;
+    } else {
+      record(error);
     }
   }
 

@@ -166,7 +166,7 @@ public final class OwnBranch {
     }
     if (local != null && statements.getSteps().getPromoteCount() == 0) {
       throw new InvalidRequestException(resource + ": the servers are too old to promote a local "
-          + "transaction: upgrade the coordinators and agents, or turn ClientOptions.localFirst off");
+          + "transaction: upgrade the coordinators and agents");
     }
     sql.statements = statements;
     sql.steps = statements.hasSteps() ? statements.getSteps()
@@ -287,8 +287,13 @@ public final class OwnBranch {
     if (cause == BranchCause.TRANSACTION_FAILED) {
       lease.noteRefusal();
     }
-    guard.record(
-        DatabaseErrors.failure(resource, "a statement on its connection failed", cause, error));
+    AbortedException failure =
+        DatabaseErrors.failure(resource, "a statement on its connection failed", cause, error);
+    if (cause != BranchCause.CONNECTION_LOST && sql.survives(error)) {
+      guard.recordUndone(failure);
+    } else {
+      guard.record(failure);
+    }
   }
 
   public void prepare() {

@@ -95,7 +95,8 @@ public final class Bodies {
   private static <T, E extends Exception> T runIn(Unit unit, Work<T, E> work) throws E {
     Unit outer = Scope.current();
     try {
-      unit.begin();
+      Boundary.Begun begun =
+          (unit instanceof SnapshotUnit ? Boundary.DIRECT : unit.cluster.boundary).begin(unit);
       T value;
       try {
         value = work.call(unit.transaction());
@@ -104,10 +105,10 @@ public final class Bodies {
               + "its work returned: call TransactionManager.resume");
         }
       } catch (Throwable error) {
-        unit.rollBack(error);
+        begun.rollBack().accept(error);
         throw error;
       }
-      unit.finish();
+      begun.finish().run();
       return value;
     } finally {
       Scope.swap(outer);

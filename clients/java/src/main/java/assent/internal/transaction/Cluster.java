@@ -32,6 +32,7 @@ public final class Cluster implements AutoCloseable {
   final Map<String, String> kinds = new ConcurrentHashMap<>();
   final Set<Unit> openUnits = ConcurrentHashMap.newKeySet();
   final Admission admission = new Admission();
+  volatile Boundary boundary = Boundary.DIRECT;
   private final boolean testMode;
   private final Thread exitHook;
 
@@ -64,6 +65,14 @@ public final class Cluster implements AutoCloseable {
 
   public boolean isInTestMode() {
     return testMode;
+  }
+
+  public boolean isLocalFirst() {
+    return localFirst;
+  }
+
+  public void setBoundary(Boundary value) {
+    boundary = value;
   }
 
   private void expireUnits() {

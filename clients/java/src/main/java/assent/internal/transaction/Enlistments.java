@@ -68,6 +68,11 @@ public final class Enlistments {
         .orElseGet(() -> add(OwnBranch.take(lease, false))));
   }
 
+  /** Takes a framework's connection, on which a caught error has the database's own effect. */
+  public void enlist(Lease lease) {
+    locked(() -> add(OwnBranch.take(lease, true))).guard().tolerateCaughtErrors();
+  }
+
   /** Begins the branch if it has not begun. The SQL is that of its first statement, or empty. */
   public void start(OwnBranch branch, String sql) {
     if (branch.isWorking()) {

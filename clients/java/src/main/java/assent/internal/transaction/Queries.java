@@ -23,6 +23,7 @@ import assent.v1.TransactionServiceOuterClass.State;
 import io.grpc.Status;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -54,6 +55,48 @@ public final class Queries {
         throw Failures.notStarted(failure, gtrid);
       }
       return new Result(gtrid, Outcome.UNKNOWN, false, List.of(), Replies.NO_ABORT, false);
+    }
+  }
+
+  /**
+   * Waits for the outcome of a finished join's transaction, and after a commit until the databases
+   * show it. If they do not in time, it returns the decision.
+   */
+  public static Result awaitApplied(Cluster cluster, Unit join) {
+    Duration commit = cluster.timeouts.commit();
+    try {
+      Result decided = Replies.of(join.gtrid, get(cluster, Verb.GET, join.gtrid,
+          Deadlines.left(join.deadline).plus(commit),
+          reply -> Replies.isSettled(reply.getTransaction().getOutcome())));
+      return isComplete(decided) ? decided : pollApplied(cluster, decided);
+    } catch (CallFailure failure) {
+      throw Failures.unknown(join.gtrid, failure.getMessage());
+    }
+  }
+
+  private static Result pollApplied(Cluster cluster, Result decided) {
+    String gtrid = decided.gtrid();
+    try {
+      Result later = Replies.of(gtrid, get(cluster, Verb.GET, gtrid, cluster.timeouts.commit(),
+          reply -> isComplete(Replies.of(gtrid, reply))));
+      return later.committed() ? later : decided;
+    } catch (CallFailure failure) {
+      return decided;
+    }
+  }
+
+  private static boolean isComplete(Result result) {
+    return !result.committed() || result.applied() || result.heuristic();
+  }
+
+  /** The number of agents that serve each resource. Fails unless a leader answers in time. */
+  public static Map<String, Integer> agentCounts(Cluster cluster, Duration timeout) {
+    try {
+      return cluster.coordinators.call(Verb.GET_STATUS, null)
+          .send(GetStatusRequest.getDefaultInstance(), timeout).getResourcesList().stream()
+          .collect(Collectors.toMap(ResourceStatus::getName, ResourceStatus::getAgents));
+    } catch (CallFailure failure) {
+      throw Failures.notStarted(failure, "");
     }
   }
 

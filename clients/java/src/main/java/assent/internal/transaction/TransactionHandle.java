@@ -25,6 +25,7 @@ record TransactionHandle(Unit unit) implements Transaction {
   @Override
   public String context() {
     unit.exported = true;
+    unit.remoteWork.incrementAndGet();
     return begun(() -> new TransactionContext(unit.gtrid,
         Deadlines.left(unit.deadline).toMillis(), unit.token).text());
   }
@@ -78,6 +79,7 @@ record TransactionHandle(Unit unit) implements Transaction {
   }
 
   private AgentBranch branch(String resource) {
+    unit.remoteWork.incrementAndGet();
     return unit.agentWork.branch(resource);
   }
 

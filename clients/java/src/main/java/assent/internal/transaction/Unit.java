@@ -50,6 +50,8 @@ public abstract class Unit {
   volatile Result result;
   /** Its context may have reached another service. */
   volatile boolean exported;
+  /** Counts the calls that may have led to work elsewhere: in another service, or at an agent. */
+  final AtomicInteger remoteWork = new AtomicInteger();
   /** It has requested a named lock. */
   volatile boolean locking;
 
@@ -127,6 +129,16 @@ public abstract class Unit {
 
   public Deadline deadline() {
     return deadline;
+  }
+
+  /** If it has changed since a savepoint, a rollback to that can't undo all the work. */
+  public int remoteWork() {
+    return remoteWork.get();
+  }
+
+  /** Whether an error has already ruled out the commit. */
+  public boolean hasFailed() {
+    return failure() != null;
   }
 
   public boolean belongsTo(Cluster other) {

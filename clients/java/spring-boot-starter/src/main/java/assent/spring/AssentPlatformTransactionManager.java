@@ -1,0 +1,287 @@
+package assent.spring;
+
+import assent.Abort;
+import assent.AbortCause;
+import assent.AbortedException;
+import assent.AssentClient;
+import assent.AssentException;
+import assent.InvalidRequestException;
+import assent.TransactionOptions;
+import assent.internal.transaction.Boundary;
+import assent.internal.transaction.JoinUnit;
+import assent.internal.transaction.RootUnit;
+import assent.internal.transaction.Scope;
+import assent.internal.transaction.SnapshotUnit;
+import assent.internal.transaction.Unit;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
+import org.springframework.transaction.CannotCreateTransactionException;
+import org.springframework.transaction.IllegalTransactionStateException;
+import org.springframework.transaction.NestedTransactionNotSupportedException;
+import org.springframework.transaction.SavepointManager;
+import org.springframework.transaction.TransactionDefinition;
+import org.springframework.transaction.TransactionException;
+import org.springframework.transaction.TransactionStatus;
+import org.springframework.transaction.UnexpectedRollbackException;
+import org.springframework.transaction.support.AbstractPlatformTransactionManager;
+import org.springframework.transaction.support.DefaultTransactionDefinition;
+import org.springframework.transaction.support.DefaultTransactionStatus;
+import org.springframework.transaction.support.ResourceTransactionManager;
+import org.springframework.transaction.support.SmartTransactionObject;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+
+/**
+ * The transaction manager for all data sources and entity manager factories that are Assent
+ * resources. With one database it behaves as JpaTransactionManager or JdbcTransactionManager does.
+ */
+@SuppressWarnings("serial")
+public final class AssentPlatformTransactionManager extends AbstractPlatformTransactionManager
+    implements ResourceTransactionManager {
+
+  /** For AssentClient.run and join, which supply the unit. */
+  private static final class GivenUnit extends DefaultTransactionDefinition {
+    private final Unit unit;
+
+    GivenUnit(Unit unit) {
+      super(PROPAGATION_REQUIRES_NEW);
+      this.unit = unit;
+    }
+  }
+
+  private final AssentClient client;
+  private final List<PersistenceUnit> persistenceUnits;
+  private final List<Database> withoutJpa;
+  private final DeferredHooks deferredHooks;
+
+  AssentPlatformTransactionManager(AssentClient client, List<Database> databases,
+      List<PersistenceUnit> persistenceUnits, DeferredHooks deferredHooks) {
+    this.client = client;
+    this.persistenceUnits = persistenceUnits;
+    this.withoutJpa = databases.stream().filter(database -> persistenceUnits.stream()
+        .noneMatch(unit -> unit.database() == database)).toList();
+    this.deferredHooks = deferredHooks;
+    setNestedTransactionAllowed(persistenceUnits.isEmpty());
+  }
+
+  @Override
+  public Object getResourceFactory() {
+    return persistenceUnits.isEmpty() ? withoutJpa.get(0).getWrappedObject()
+        : persistenceUnits.get(0).getResourceFactory();
+  }
+
+  /** See {@link Boundary#begin}. */
+  Boundary.Begun beginGiven(Unit unit) {
+    TransactionStatus status;
+    try {
+      status = getTransaction(new GivenUnit(unit));
+    } catch (TransactionException e) {
+      throw asClientError(e, unit);
+    }
+    SpringTransaction transaction = of((DefaultTransactionStatus) status).transaction;
+    return new Boundary.Begun(() -> endGiven(transaction, () -> commit(status)), error -> {
+      transaction.noteError(error);
+      endGiven(transaction, () -> rollback(status));
+    });
+  }
+
+  private static void endGiven(SpringTransaction transaction, Runnable end) {
+    try {
+      end.run();
+    } catch (TransactionException e) {
+      throw asClientError(e, transaction.unit());
+    } finally {
+      transaction.throwIfDeadlockVictim();
+    }
+  }
+
+  /** AssentClient.run and join report outcomes by their own exceptions. */
+  private static RuntimeException asClientError(TransactionException error, Unit unit) {
+    if (error.getCause() instanceof AssentException ours) {
+      return ours;
+    }
+    return !(error instanceof UnexpectedRollbackException) ? error
+        : new AbortedException(unit.transaction().gtrid(),
+            new Abort(AbortCause.CLIENT_ROLLBACK, error.getMessage()), error);
+  }
+
+  @Override
+  protected Object doGetTransaction() {
+    return new TransactionObject(
+        (SpringTransaction) TransactionSynchronizationManager.getResource(this));
+  }
+
+  @Override
+  protected boolean isExistingTransaction(Object object) {
+    return ((TransactionObject) object).transaction != null;
+  }
+
+  @Override
+  protected void doBegin(Object object, TransactionDefinition definition) {
+    TransactionObject target = (TransactionObject) object;
+    target.outer = Scope.current();
+    if (target.outer != null && !target.outer.hasEnded()
+        && !(target.outer instanceof SnapshotUnit)) {
+      throw new IllegalTransactionStateException("this thread is already in " + target.outer
+          + " of another transaction manager: use only the one of the starter");
+    }
+    DefaultTransactionDefinition resolved = new DefaultTransactionDefinition(definition);
+    resolved.setTimeout(determineTimeout(definition));
+    SpringTransaction transaction = null;
+    try {
+      transaction = new SpringTransaction(
+          definition instanceof GivenUnit given ? begin(given.unit) : begin(resolved), resolved);
+      if (transaction.unit() instanceof JoinUnit) {
+        refuseSecondLevelCache();
+        target.hooks = deferredHooks.forThisThread();
+      }
+      persistenceUnits.forEach(transaction::add);
+      withoutJpa.forEach(transaction::add);
+      transaction.connectIfAlone();
+    } catch (SQLException | RuntimeException | Error e) {
+      abandon(transaction, target.outer, e);
+      throw e instanceof TransactionException known ? known
+          : new CannotCreateTransactionException("could not begin a transaction: " + e, e);
+    }
+    target.transaction = transaction;
+    TransactionSynchronizationManager.bindResource(this, transaction);
+  }
+
+  private static Unit begin(Unit unit) {
+    unit.begin();
+    return unit;
+  }
+
+  private Unit begin(TransactionDefinition definition) {
+    // Spring's timeout of zero has expired at once, and its connection holders enforce that.
+    RootUnit unit = client.newUnit(definition.getTimeout() <= 0 ? TransactionOptions.DEFAULT
+        : TransactionOptions.DEFAULT.timeout(Duration.ofSeconds(definition.getTimeout())));
+    unit.beginForJta();
+    return unit;
+  }
+
+  private void refuseSecondLevelCache() {
+    if (persistenceUnits.stream().anyMatch(PersistenceUnit::hasSecondLevelCache)) {
+      throw new InvalidRequestException("a service with Hibernate's second-level cache can't join "
+          + "a transaction, because it would cache changes before they are committed: set "
+          + "hibernate.cache.use_second_level_cache to false");
+    }
+  }
+
+  private static void abandon(SpringTransaction transaction, Unit outer, Throwable cause) {
+    try {
+      if (transaction != null) {
+        transaction.noteError(cause);
+        try {
+          transaction.rollBack();
+        } finally {
+          transaction.cleanUp();
+        }
+      }
+    } finally {
+      Scope.swap(outer);
+    }
+  }
+
+  @Override
+  protected Object doSuspend(Object object) {
+    TransactionObject target = (TransactionObject) object;
+    target.transaction.suspend();
+    target.transaction = null;
+    return TransactionSynchronizationManager.unbindResource(this);
+  }
+
+  @Override
+  protected void doResume(Object object, Object suspended) {
+    TransactionSynchronizationManager.bindResource(this, suspended);
+    ((SpringTransaction) suspended).resume();
+  }
+
+  /** As in Spring's own managers, which differ in whether beforeCommit is then called. */
+  @Override
+  protected boolean shouldCommitOnGlobalRollbackOnly() {
+    return !persistenceUnits.isEmpty();
+  }
+
+  @Override
+  protected void doCommit(DefaultTransactionStatus status) {
+    TransactionObject target = of(status);
+    if (target.isRollbackOnly()) {
+      target.transaction.rollBack();
+      throw new UnexpectedRollbackException(
+          "the transaction was rolled back, because it was marked for rollback");
+    }
+    target.transaction.commit();
+    if (target.hooks != null) {
+      target.hooks.takeSynchronizations();
+    }
+  }
+
+  @Override
+  protected void doRollback(DefaultTransactionStatus status) {
+    of(status).transaction.rollBack();
+  }
+
+  @Override
+  protected void doSetRollbackOnly(DefaultTransactionStatus status) {
+    of(status).transaction.setRollbackOnly();
+  }
+
+  @Override
+  protected void doCleanupAfterCompletion(Object object) {
+    TransactionObject target = (TransactionObject) object;
+    TransactionSynchronizationManager.unbindResource(this);
+    try {
+      target.transaction.cleanUp();
+    } finally {
+      Scope.swap(target.outer);
+      if (target.hooks != null) {
+        target.hooks.runAfterOutcome(target.transaction.unit());
+      }
+    }
+  }
+
+  private static TransactionObject of(DefaultTransactionStatus status) {
+    return (TransactionObject) status.getTransaction();
+  }
+
+  /** What Spring keeps for each transactional method, including those that only participate. */
+  private final class TransactionObject implements SmartTransactionObject, SavepointManager {
+    private SpringTransaction transaction;
+    private Unit outer;
+    private DeferredHooks.Hooks hooks; // Only in a join.
+
+    TransactionObject(SpringTransaction transaction) {
+      this.transaction = transaction;
+    }
+
+    @Override
+    public boolean isRollbackOnly() {
+      return transaction.isRollbackOnly();
+    }
+
+    @Override
+    public void flush() {
+      transaction.flush();
+    }
+
+    @Override
+    public Object createSavepoint() {
+      if (!persistenceUnits.isEmpty() || !isNestedTransactionAllowed()) {
+        throw new NestedTransactionNotSupportedException("savepoints are turned off, or the "
+            + "application uses JPA, whose entities they would not restore: use REQUIRES_NEW");
+      }
+      return transaction.createSavepoint();
+    }
+
+    @Override
+    public void rollbackToSavepoint(Object savepoint) {
+      transaction.rollBackTo(savepoint);
+    }
+
+    @Override
+    public void releaseSavepoint(Object savepoint) {
+      transaction.release(savepoint);
+    }
+  }
+}

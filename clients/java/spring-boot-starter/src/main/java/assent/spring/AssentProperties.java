@@ -1,0 +1,56 @@
+package assent.spring;
+
+import assent.ClientOptions;
+import assent.Tls;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.springframework.boot.context.properties.ConfigurationProperties;
+import org.springframework.boot.context.properties.bind.DefaultValue;
+import org.springframework.util.StringUtils;
+
+/**
+ * The properties below {@code assent}. Those of {@link ClientOptions} are null for its default.
+ *
+ * @param resource the resource of the only or primary DataSource bean
+ * @param resources the resources of DataSource beans, by bean name
+ * @param excludedDataSources the DataSource beans that take part in no transaction
+ * @param propagateTo the services, as HOST or HOST:PORT, whose requests join the transaction
+ * @param allowJmsMessageLoss accept listeners that acknowledge a message before it is processed
+ */
+@ConfigurationProperties("assent")
+public record AssentProperties(String resource, @DefaultValue Map<String, String> resources,
+    @DefaultValue List<String> excludedDataSources, @DefaultValue List<String> propagateTo,
+    boolean allowJmsMessageLoss, boolean testMode, List<String> coordinators, List<String> agents,
+    Duration promotionTimeout, TlsFiles tls) {
+
+  /** PEM files for the coordinators and the agents. The server name is the coordinators'. */
+  public record TlsFiles(String caFile, String certFile, String keyFile, String serverName) {}
+
+  ClientOptions clientOptions() {
+    ClientOptions options = new ClientOptions().localFirst(true).testMode(testMode);
+    // Boot also binds it from ASSENT_COORDINATORS, and setting it would turn ASSENT_TLS_* off.
+    if (coordinators != null && !String.join(",", coordinators).equals(options.coordinators())) {
+      options.coordinators(String.join(",", coordinators));
+    }
+    if (agents != null && !agents.isEmpty()) {
+      options.agents(String.join(",", agents));
+    }
+    if (promotionTimeout != null) {
+      options.promotionTimeout(promotionTimeout);
+    }
+    if (tls != null && Stream.of(tls.caFile, tls.certFile, tls.keyFile, tls.serverName)
+        .anyMatch(StringUtils::hasText)) {
+      Tls files = new Tls(path(tls.caFile), path(tls.certFile), path(tls.keyFile));
+      options.agentTls(files).tls(new Tls(files.caFile(), files.certFile(), files.keyFile(),
+          StringUtils.hasText(tls.serverName) ? tls.serverName : null));
+    }
+    return options;
+  }
+
+  private static Path path(String file) {
+    return StringUtils.hasText(file) ? Path.of(file) : null;
+  }
+}

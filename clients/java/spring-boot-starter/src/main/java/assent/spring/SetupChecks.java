@@ -1,0 +1,95 @@
+package assent.spring;
+
+import javax.sql.DataSource;
+import org.springframework.beans.factory.ListableBeanFactory;
+import org.springframework.context.SmartLifecycle;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.DataSourceTransactionManager;
+import org.springframework.orm.jpa.JpaTransactionManager;
+import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.transaction.jta.JtaTransactionManager;
+import org.springframework.util.ClassUtils;
+
+/** Refuses unsafe beans. It runs when all beans exist, before listeners and the server start. */
+final class SetupChecks implements SmartLifecycle {
+  static final boolean HAS_JPA = isPresent("org.springframework.orm.jpa.JpaTransactionManager")
+      && isPresent("jakarta.persistence.EntityManagerFactory");
+  private static final boolean HAS_JMS = isPresent("jakarta.jms.Session")
+      && isPresent("org.springframework.jms.listener.DefaultMessageListenerContainer");
+
+  private final ListableBeanFactory beans;
+  private final AssentProperties properties;
+  private volatile boolean running;
+
+  SetupChecks(ListableBeanFactory beans, AssentProperties properties) {
+    this.beans = beans;
+    this.properties = properties;
+  }
+
+  private static boolean isPresent(String type) {
+    return ClassUtils.isPresent(type, SetupChecks.class.getClassLoader());
+  }
+
+  @Override
+  public void start() {
+    Databases databases = beans.getBeanProvider(Databases.class).getIfAvailable();
+    if (databases != null) {
+      check(databases);
+    } else if (beans.getBeanNamesForType(DataSource.class).length > 0) {
+      throw new UnsafeSetupException("The DataSource beans were defined after the starter had "
+          + "looked for them.", "Order their auto-configuration before AssentAutoConfiguration.");
+    }
+    running = true;
+  }
+
+  private void check(Databases databases) {
+    beans.getBeansOfType(PlatformTransactionManager.class)
+        .forEach((name, manager) -> checkManager(name, manager, databases));
+    if (beans.getBeanNamesForType(AssentPlatformTransactionManager.class).length == 0) {
+      throw new UnsafeSetupException("The application's bean 'transactionManager' replaces that of "
+          + "Assent.", "Remove it, or give it another name.");
+    }
+    beans.getBeansOfType(JdbcTemplate.class).forEach((name, template) -> {
+      if (template.getDataSource() != null && !databases.accountsFor(template.getDataSource())) {
+        throw new UnsafeSetupException("The JdbcTemplate '" + name + "' uses a DataSource that is "
+            + "no bean, so its statements would not be part of any transaction.", "Define that as "
+            + "a bean, and list it in assent.resources or assent.excluded-data-sources.");
+      }
+    });
+    if (HAS_JMS && !properties.allowJmsMessageLoss()) {
+      JmsListeners.check(beans);
+    }
+  }
+
+  private static void checkManager(String name, PlatformTransactionManager manager,
+      Databases databases) {
+    DataSource source = null;
+    if (manager instanceof DataSourceTransactionManager jdbc) {
+      source = jdbc.getDataSource();
+    } else if (HAS_JPA && manager instanceof JpaTransactionManager jpa) {
+      source = jpa.getDataSource();
+    }
+    if (manager instanceof JtaTransactionManager
+        || source != null && !databases.isExcluded(source)) {
+      throw new UnsafeSetupException("The bean '" + name + "' is a "
+          + manager.getClass().getSimpleName() + ", whose transactions would commit apart from "
+          + "Assent's.", "Remove it, and its name from @Transactional and @EnableJpaRepositories: "
+          + "the starter's 'transactionManager' covers every resource.");
+    }
+  }
+
+  @Override
+  public void stop() {
+    running = false;
+  }
+
+  @Override
+  public boolean isRunning() {
+    return running;
+  }
+
+  @Override
+  public int getPhase() {
+    return Integer.MIN_VALUE;
+  }
+}

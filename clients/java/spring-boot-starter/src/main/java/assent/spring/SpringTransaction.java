@@ -1,0 +1,234 @@
+package assent.spring;
+
+import assent.AbortedException;
+import assent.AssentException;
+import assent.internal.transaction.Scope;
+import assent.internal.transaction.Unit;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.springframework.jdbc.datasource.ConnectionHolder;
+import org.springframework.jdbc.datasource.DataSourceUtils;
+import org.springframework.transaction.CannotCreateTransactionException;
+import org.springframework.transaction.TransactionDefinition;
+import org.springframework.transaction.TransactionSystemException;
+import org.springframework.transaction.TransactionUsageException;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+import org.springframework.transaction.support.TransactionSynchronizationUtils;
+
+/** One transaction: its unit, and the entity managers and connections that it binds to a thread. */
+final class SpringTransaction {
+  /** A nested transaction. Two are never equal. */
+  private static final class Nested {
+    private final int remoteWork;
+
+    Nested(int remoteWork) {
+      this.remoteWork = remoteWork;
+    }
+  }
+
+  private final Unit unit;
+  private final TransactionDefinition definition;
+  private final List<PersistenceUnit.Context> contexts = new ArrayList<>();
+  private final Map<Database, ConnectionHolder> holders = new LinkedHashMap<>(); // Without JPA.
+  private final List<MemberConnection> connections = new ArrayList<>();
+  private final List<Nested> savepoints = new ArrayList<>();
+  private Unit suspendedScope;
+  private boolean ending;
+  private Throwable error;
+  private AbortedException deadlock;
+
+  SpringTransaction(Unit unit, TransactionDefinition definition) {
+    this.unit = unit;
+    this.definition = definition;
+  }
+
+  Unit unit() {
+    return unit;
+  }
+
+  TransactionDefinition definition() {
+    return definition;
+  }
+
+  boolean isEnding() {
+    return ending;
+  }
+
+  boolean hasEnded() {
+    return unit.hasEnded();
+  }
+
+  void add(PersistenceUnit persistenceUnit) {
+    PersistenceUnit.Context context = persistenceUnit.begin(definition);
+    contexts.add(context);
+    attach(context.connection());
+  }
+
+  void add(Database database) {
+    MemberConnection connection = new MemberConnection(database);
+    ConnectionHolder holder = new ConnectionHolder(connection.proxy(), true);
+    holder.setSynchronizedWithTransaction(true);
+    if (definition.getTimeout() != TransactionDefinition.TIMEOUT_DEFAULT) {
+      holder.setTimeoutInSeconds(definition.getTimeout());
+    }
+    TransactionSynchronizationManager.bindResource(database, holder);
+    holders.put(database, holder);
+    attach(connection);
+  }
+
+  private void attach(MemberConnection connection) {
+    connections.add(connection);
+    connection.attach(this);
+  }
+
+  /** With one database, Spring's own managers report an outage before the method runs. */
+  void connectIfAlone() throws SQLException {
+    if (connections.size() == 1) {
+      connections.get(0).target();
+    }
+  }
+
+  void suspend() {
+    contexts.forEach(PersistenceUnit.Context::suspend);
+    holders.keySet().forEach(TransactionSynchronizationManager::unbindResource);
+    suspendedScope = Scope.swap(null);
+  }
+
+  void resume() {
+    Scope.swap(suspendedScope);
+    holders.forEach(TransactionSynchronizationManager::bindResource);
+    contexts.forEach(PersistenceUnit.Context::resume);
+  }
+
+  boolean isRollbackOnly() {
+    return holders.values().stream().anyMatch(ConnectionHolder::isRollbackOnly)
+        || contexts.stream().anyMatch(PersistenceUnit.Context::isRollbackOnly);
+  }
+
+  void setRollbackOnly() {
+    holders.values().forEach(ConnectionHolder::setRollbackOnly);
+    contexts.forEach(PersistenceUnit.Context::setRollbackOnly);
+  }
+
+  void flush() {
+    if (contexts.isEmpty()) {
+      TransactionSynchronizationUtils.triggerFlush();
+    }
+    contexts.forEach(PersistenceUnit.Context::flush);
+  }
+
+  void commit() {
+    ending = true;
+    try {
+      new CommitChain(unit, contexts).run();
+    } catch (RuntimeException | Error e) {
+      if (!unit.hasEnded()) {
+        noteError(e);
+        rollBack();
+      }
+      throw e;
+    }
+  }
+
+  /** The reason for the rollback that follows. */
+  void noteError(Throwable cause) {
+    error = cause;
+  }
+
+  void rollBack() {
+    ending = true;
+    try {
+      contexts.forEach(PersistenceUnit.Context::rollBack);
+    } finally {
+      rollBackUnit();
+    }
+  }
+
+  private void rollBackUnit() {
+    try {
+      if (!unit.hasEnded()) {
+        unit.rollBack(error);
+      }
+    } catch (AbortedException victim) {
+      deadlock = victim;
+    } catch (AssentException e) {
+      throw new TransactionSystemException(e.getMessage(), e);
+    }
+  }
+
+  /** Throws if the error was only the effect of a deadlock across databases. */
+  void throwIfDeadlockVictim() {
+    if (deadlock != null) {
+      throw deadlock;
+    }
+  }
+
+  void cleanUp() {
+    connections.forEach(MemberConnection::detach);
+    holders.forEach((database, holder) -> {
+      TransactionSynchronizationManager.unbindResourceIfPossible(database);
+      DataSourceUtils.releaseConnection(holder.getConnection(), null);
+    });
+    contexts.forEach(PersistenceUnit.Context::cleanUp);
+  }
+
+  /** Those that are open, oldest first. */
+  List<?> savepoints() {
+    return savepoints;
+  }
+
+  Object createSavepoint() {
+    if (isRollbackOnly()) {
+      throw new CannotCreateTransactionException(
+          "a transaction that is marked for rollback can't have a savepoint");
+    }
+    Nested nested = new Nested(unit.remoteWork());
+    try {
+      for (MemberConnection connection : connections) {
+        connection.setSavepoint(nested);
+      }
+    } catch (SQLException e) {
+      throw new CannotCreateTransactionException("could not create a savepoint", e);
+    }
+    savepoints.add(nested);
+    return nested;
+  }
+
+  void rollBackTo(Object savepoint) {
+    int index = savepoints.indexOf(savepoint);
+    if (index < 0) {
+      throw new TransactionUsageException("the savepoint does not exist in this transaction");
+    }
+    savepoints.subList(index + 1, savepoints.size()).clear();
+    try {
+      for (MemberConnection connection : connections) {
+        connection.rollBackTo(savepoint);
+      }
+    } catch (SQLException e) {
+      unit.fail(e); // Some databases may have kept the nested work.
+      throw new TransactionSystemException("could not roll back to a savepoint", e);
+    }
+    holders.values().forEach(ConnectionHolder::resetRollbackOnly);
+    if (savepoints.get(index).remoteWork != unit.remoteWork()) {
+      unit.fail(new IllegalStateException("a nested transaction was rolled back, but its work in "
+          + "another service or at an agent can't be undone alone: do that work outside it"));
+    }
+  }
+
+  void release(Object savepoint) {
+    int index = savepoints.indexOf(savepoint);
+    if (index >= 0) {
+      savepoints.subList(index, savepoints.size()).clear();
+    }
+    try {
+      for (MemberConnection connection : connections) {
+        connection.release(savepoint);
+      }
+    } catch (SQLException e) {
+      throw new TransactionSystemException("could not release a savepoint", e);
+    }
+  }
+}

@@ -1,0 +1,16 @@
+package assent.internal.transaction;
+
+import java.util.function.Consumer;
+
+/** Begins and ends the units of AssentClient.run and join. A framework may supply its own. */
+public interface Boundary {
+  /** The two ways to end a unit. They throw as {@link Unit#finish} and {@link Unit#rollBack} do. */
+  record Begun(Runnable finish, Consumer<Throwable> rollBack) {}
+
+  Boundary DIRECT = unit -> {
+    unit.begin();
+    return new Begun(unit::finish, unit::rollBack);
+  };
+
+  Begun begin(Unit unit);
+}

@@ -1,0 +1,137 @@
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import assent.AssentClient;
+import assent.spring.AssentAutoConfiguration;
+import com.zaxxer.hikari.HikariDataSource;
+import jakarta.persistence.EntityManager;
+import jakarta.persistence.EntityManagerFactory;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+import javax.sql.DataSource;
+import org.springframework.boot.builder.SpringApplicationBuilder;
+import org.springframework.boot.hibernate.autoconfigure.HibernateJpaAutoConfiguration;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.orm.jpa.SharedEntityManagerCreator;
+import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.transaction.support.TransactionTemplate;
+import shop.orders.Account;
+import shop.stock.Item;
+
+/** A running Spring Boot application, with accounts in `orders` and items in `stock`. */
+final class Shop implements AutoCloseable {
+  /** Its configuration. */
+  static final class Builder {
+    private final List<Class<?>> sources = new ArrayList<>(List.of(Configurations.Base.class));
+    private final List<String> excluded = new ArrayList<>();
+    private final Map<String, Object> properties = new LinkedHashMap<>(Map.of(
+        "spring.main.web-application-type", "none", "spring.main.banner-mode", "off",
+        "spring.data.jpa.repositories.enabled", "false", "spring.jpa.open-in-view", "true",
+        "server.address", "127.0.0.1", "server.port", "0", "server.shutdown", "immediate",
+        "logging.level.root", "off", "assent.promotion-timeout", "60s"));
+
+    Builder with(Class<?>... more) {
+      sources.addAll(List.of(more));
+      return this;
+    }
+
+    Builder set(String name, Object value) {
+      properties.put(name, value);
+      return this;
+    }
+
+    Builder withoutStarter() {
+      excluded.add(AssentAutoConfiguration.class.getName());
+      return this;
+    }
+
+    Builder jpa(boolean wanted) {
+      if (!wanted) {
+        excluded.add(HibernateJpaAutoConfiguration.class.getName());
+        sources.remove(Configurations.TwoFactories.class);
+      }
+      return this;
+    }
+
+    Shop start() {
+      set("spring.autoconfigure.exclude", String.join(",", excluded));
+      return new Shop(new SpringApplicationBuilder(sources.toArray(Class<?>[]::new))
+          .registerShutdownHook(false).run(properties.entrySet().stream()
+              .map(one -> "--" + one.getKey() + "=" + one.getValue()).toArray(String[]::new)));
+    }
+  }
+
+  final ConfigurableApplicationContext context;
+  final JdbcTemplate orders;
+  final JdbcTemplate stock;
+
+  private Shop(ConfigurableApplicationContext context) {
+    this.context = context;
+    orders = new JdbcTemplate(context.getBean(DataSource.class));
+    stock = context.containsBean("stock")
+        ? new JdbcTemplate(context.getBean("stock", DataSource.class)) : orders;
+  }
+
+  static Builder on(Servers server) {
+    return new Builder().set("spring.datasource.url", server.url)
+        .set("spring.datasource.hikari.minimum-idle", 1).set("assent.resource", server.resource);
+  }
+
+  static Builder on(Servers orders, Servers stock) {
+    return new Builder().with(Configurations.TwoPools.class, Configurations.TwoFactories.class)
+        .set("orders.jdbc-url", orders.url).set("assent.resources.orders", orders.resource)
+        .set("stock.jdbc-url", stock.url).set("assent.resources.stock", stock.resource)
+        .set("orders.minimum-idle", 1).set("stock.minimum-idle", 1);
+  }
+
+  static Builder onJta() {
+    return new Builder().withoutStarter().with(Configurations.Jta.class)
+        .set("orders.jdbc-url", Servers.POSTGRESQL.url).set("orders.minimum-idle", 1);
+  }
+
+  /** Null without Assent. */
+  AssentClient client() {
+    return context.getBeanProvider(AssentClient.class).getIfAvailable();
+  }
+
+  EntityManager entities(boolean inStock) {
+    return SharedEntityManagerCreator.createSharedEntityManager(
+        inStock && context.containsBean("stockFactory")
+            ? context.getBean("stockFactory", EntityManagerFactory.class)
+            : context.getBean(EntityManagerFactory.class));
+  }
+
+  Account account(int id) {
+    return entities(false).find(Account.class, id);
+  }
+
+  Item item(int id) {
+    return entities(true).find(Item.class, id);
+  }
+
+  TransactionTemplate template() {
+    return new TransactionTemplate(context.getBean(PlatformTransactionManager.class));
+  }
+
+  void transactional(Runnable method) {
+    transactional(attributes -> { }, method);
+  }
+
+  void transactional(Consumer<TransactionTemplate> attributes, Runnable method) {
+    TransactionTemplate template = template();
+    attributes.accept(template);
+    template.executeWithoutResult(status -> method.run());
+  }
+
+  @Override
+  public void close() {
+    try (context) {
+      context.getBeansOfType(HikariDataSource.class).values().stream()
+          .filter(HikariDataSource::isRunning).forEach(pool -> assertEquals(0,
+              pool.getHikariPoolMXBean().getActiveConnections(), "a connection leaked"));
+    }
+  }
+}

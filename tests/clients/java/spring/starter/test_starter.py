@@ -1,0 +1,50 @@
+"""Runs the JUnit tests in src/, which report their own results, and docs/guides/spring.md."""
+import os
+import re
+import subprocess
+import tempfile
+import unittest
+from pathlib import Path
+
+from cluster import shared
+from java_programs import JAVA, JAVAC, ROOT, example, imports, jdbc_urls
+
+BUILT = ROOT / "build/java/starter-tests"
+CLASS_PATH = (BUILT / "class-path").read_text("utf-8").strip()
+GUIDE = (ROOT / "docs/guides/spring.md").read_text("utf-8")
+# The libraries that the starter uses only if the application has them.
+OPTIONAL = re.compile("hibernate|jpa|-orm-|persistence-api|transaction-api|jms|web|tomcat|servlet"
+                      "|health|restclient|http|spring-data|boot-data")
+IMPORTS = imports("assent", "com.zaxxer.hikari", "javax.sql", *(
+    f"org.springframework.{name}" for name in """beans.factory.annotation boot boot.autoconfigure
+        boot.context.properties boot.jpa context.annotation jdbc.core.simple orm.jpa stereotype
+        transaction.annotation""".split()))
+
+
+def environment() -> dict[str, str]:
+    postgresql, mariadb = jdbc_urls(shared())
+    return {**os.environ, **shared().environment(), "POSTGRESQL_JDBC_URL": postgresql,
+            "MARIADB_JDBC_URL": mariadb}
+
+
+class Starter(unittest.TestCase):
+    def test_junit(self) -> None:
+        classes = BUILT / "classes"
+        self.assertEqual(subprocess.call(
+            [*JAVA, "-cp", f"{CLASS_PATH}:{classes}", "RunTests", classes,
+             os.environ.get("ASSENT_JAVA_CLASSES", ".*Test")], env=environment()), 0)
+
+    def test_the_guides_program_needs_no_optional_library(self) -> None:
+        directory = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        source = directory / "Bank.java"
+        source.write_text("package bank;\n" + IMPORTS + "".join(
+            example(f"class {name}", GUIDE) for name in ("Bank", "Factories", "Checkout")), "utf-8")
+        (directory / "application.properties").write_text(example("jdbc-url=", GUIDE), "utf-8")
+        subprocess.run([*JAVAC, "-cp", CLASS_PATH, "-d", directory, source], check=True)
+        (directory / "bank/Factories.class").unlink()
+        jars = [jar for jar in CLASS_PATH.split(":") if not OPTIONAL.search(Path(jar).name)]
+        before = shared().balances()
+        subprocess.run([*JAVA, "-cp", ":".join([*jars, str(directory)]), "bank.Bank",
+                        "--logging.level.root=warn", "--spring.main.banner-mode=off",
+                        "--assent.promotion-timeout=60s"], env=environment(), check=True)
+        self.assertEqual(shared().balances(), [before[0] - 50, before[1] + 50])
