@@ -16,6 +16,9 @@ import javax.transaction.xa.XAResource;
 
 /** The JTA view of a unit. Two views of one unit are equal. */
 record JtaTransaction(Unit unit) implements Transaction {
+  private static final String END_OF_SPRING_METHOD =
+      "org.springframework.transaction.jta.JtaAfterCompletionSynchronization";
+
   static int status(Unit.Phase phase) {
     return switch (phase) {
       case ACTIVE -> Status.STATUS_ACTIVE;
@@ -95,9 +98,20 @@ record JtaTransaction(Unit unit) implements Transaction {
     register(synchronization, false);
   }
 
+  /**
+   * In a transaction that Spring did not begin, each transactional method has its own Hibernate
+   * session, which is flushed only at the commit. The next method would read old rows, and
+   * overwrite those changes. So the sessions are also flushed when Spring ends a method.
+   */
   void register(Synchronization synchronization, boolean interposed) {
     unit.callbacks().add(new Callbacks.Callback(synchronization::beforeCompletion,
         phase -> synchronization.afterCompletion(status(phase))), interposed);
+    String type = synchronization.getClass().getName();
+    if (type.startsWith("org.hibernate.")) {
+      unit.callbacks().addFlush(synchronization::beforeCompletion);
+    } else if (type.equals(END_OF_SPRING_METHOD)) {
+      unit.flushEarly();
+    }
   }
 
   /** Always refuses, and prevents the commit: after a crash nothing would recover that resource. */

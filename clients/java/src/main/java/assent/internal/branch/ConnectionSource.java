@@ -34,6 +34,7 @@ public final class ConnectionSource {
 
   private final String resource;
   private final DataSource pool;
+  private final Routing routing;
   private final boolean acceptsAnyDriver;
   private final Map<Connection, Session> sessions =
       Collections.synchronizedMap(new WeakHashMap<>());
@@ -47,6 +48,7 @@ public final class ConnectionSource {
   public ConnectionSource(String resource, DataSource pool, boolean acceptsAnyDriver) {
     this.resource = resource;
     this.pool = pool;
+    this.routing = new Routing(pool);
     this.acceptsAnyDriver = acceptsAnyDriver;
     borrowAhead = pool.getClass().getName().equals("com.zaxxer.hikari.HikariDataSource");
   }
@@ -99,9 +101,27 @@ public final class ConnectionSource {
     }
   }
 
+  /** Before a transaction's connection is handed out again. */
+  public void checkRoute(Lease lease) {
+    try {
+      if (!routing.stillLeadsTo(lease)) {
+        throw new InvalidRequestException(resource + ": its data source now routes to another "
+            + "target than the transaction's connection: wrap each target in an AssentDataSource, "
+            + "and route among those");
+      }
+    } catch (SQLException e) {
+      throw unavailable(e);
+    }
+  }
+
+  Connection open(Login login) throws SQLException {
+    return login == null ? pool.getConnection()
+        : pool.getConnection(login.user(), login.password());
+  }
+
   private Lease connect(Login login) throws SQLException {
-    Connection pooled =
-        login == null ? pool.getConnection() : pool.getConnection(login.user(), login.password());
+    Object route = routing.currentPool();
+    Connection pooled = open(login);
     try {
       DriverConnection.Api known = api;
       if (known == null || !pooled.isWrapperFor(known.type())) {
@@ -110,7 +130,7 @@ public final class ConnectionSource {
         api = known;
       }
       DriverConnection driver = new DriverConnection(known, pooled);
-      return new Lease(this, login, pooled, driver,
+      return new Lease(this, login, route, pooled, driver,
           sessions.computeIfAbsent(driver.connection(), key -> new Session()));
     } catch (SQLException | RuntimeException e) {
       pooled.close();

@@ -14,6 +14,7 @@ import java.util.concurrent.atomic.AtomicReference;
 public final class Lease {
   private final ConnectionSource source;
   private final ConnectionSource.Login login;
+  private final Object route; // See Routing.currentPool.
   private final Connection pooled;
   private final DriverConnection driver;
   private final Session session;
@@ -24,10 +25,11 @@ public final class Lease {
   private volatile boolean worked;
   private volatile boolean dirty;
 
-  Lease(ConnectionSource source, ConnectionSource.Login login, Connection pooled,
+  Lease(ConnectionSource source, ConnectionSource.Login login, Object route, Connection pooled,
       DriverConnection driver, Session session) {
     this.source = source;
     this.login = login;
+    this.route = route;
     this.pooled = pooled;
     this.driver = driver;
     this.session = session;
@@ -43,6 +45,14 @@ public final class Lease {
 
   public Connection connection() {
     return pooled;
+  }
+
+  ConnectionSource.Login login() {
+    return login;
+  }
+
+  Object route() {
+    return route;
   }
 
   DriverConnection driver() {

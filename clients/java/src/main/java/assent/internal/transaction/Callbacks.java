@@ -1,11 +1,13 @@
 package assent.internal.transaction;
 
 import assent.internal.transport.Background;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Queue;
 import java.util.function.Consumer;
 
 /** The synchronizations and resources that frameworks attach to a unit, as JTA defines them. */
@@ -19,6 +21,7 @@ public final class Callbacks {
   private final List<Callback> regular = new ArrayList<>();
   private final List<Callback> interposed = new ArrayList<>();
   private final Map<Object, Object> resources = Collections.synchronizedMap(new HashMap<>());
+  private final Queue<Runnable> flushes = new ArrayDeque<>();
   private int regularCalled;
   private int interposedCalled;
   private boolean closed;
@@ -37,6 +40,16 @@ public final class Callbacks {
           + "which is the limit: check for one that registers itself again");
     }
     (isInterposed ? interposed : regular).add(callback);
+  }
+
+  /** Adds the flush of a persistence context, for {@link Unit#flushEarly}. */
+  public synchronized void addFlush(Runnable flush) {
+    flushes.add(flush);
+  }
+
+  /** Null if there is none. */
+  synchronized Runnable takeFlush() {
+    return flushes.poll();
   }
 
   /** The next one to call before completion. After null, no more can be added. */

@@ -43,9 +43,10 @@ public final class Enlistments {
   /** The unit's connection from this source, which is borrowed if necessary. */
   public OwnBranch connection(ConnectionSource source, ConnectionSource.Login login) {
     OwnBranch known = find(source, login);
-    return known != null && !spares.contains(known) ? known : locked(() -> {
+    return known != null && !spares.contains(known) ? onSameRoute(known) : locked(() -> {
       OwnBranch found = find(source, login);
       if (found != null) {
+        onSameRoute(found);
         spares.remove(found);
         return found;
       }
@@ -56,6 +57,16 @@ public final class Enlistments {
         throw source.unavailable(e);
       }
     });
+  }
+
+  private OwnBranch onSameRoute(OwnBranch branch) {
+    try {
+      branch.lease().source().checkRoute(branch.lease());
+      return branch;
+    } catch (AssentException e) {
+      unit.fail(e);
+      throw e;
+    }
   }
 
   /** The branch on a connection that the application has obtained, possibly before this unit. */

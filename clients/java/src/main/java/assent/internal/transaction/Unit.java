@@ -291,6 +291,18 @@ public abstract class Unit {
     }
   }
 
+  /** Flushes the persistence contexts that are new since the last call. A failure is final. */
+  public final void flushEarly() {
+    try {
+      for (Runnable flush; !isEnding() && !cannotCommit()
+          && (flush = callbacks.takeFlush()) != null;) {
+        flush.run();
+      }
+    } catch (RuntimeException e) {
+      fail(e);
+    }
+  }
+
   private void beforeCompletion() {
     Unit outer = Scope.swap(this);
     try {

@@ -1,0 +1,56 @@
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Generated programs behave alike without Assent, with it, and with their tables split. */
+final class DifferentialTest {
+  private static final long FIRST_SEED = variable("ASSENT_DIFFERENTIAL_SEED", 1);
+  private static final long PROGRAMS = variable("ASSENT_DIFFERENTIAL_SEQUENCES", 30);
+
+  private static long variable(String name, long byDefault) {
+    return System.getenv(name) == null ? byDefault : Long.parseLong(System.getenv(name));
+  }
+
+  @ParameterizedTest
+  @Timeout(value = 1, unit = TimeUnit.DAYS) // The number of programs has no limit.
+  @CsvSource({"POSTGRESQL, true", "POSTGRESQL, false", "MARIADB, true", "MARIADB, false"})
+  void theStarterChangesNothing(Servers server, boolean jpa) {
+    try (Shop plain = Shop.on(server).jpa(jpa).withoutStarter().start();
+        Shop whole = Shop.on(server).jpa(jpa).start();
+        Shop split = Shop.on(server, server).jpa(jpa).start()) {
+      for (long seed = FIRST_SEED; seed < FIRST_SEED + PROGRAMS; seed++) {
+        Program program = Program.generate(seed, jpa);
+        Interpreter.Transcript expected = Interpreter.run(program, plain, server);
+        assertEquals(expected, Interpreter.run(program, whole, server), () -> "one: " + program);
+        assertEquals(expected, Interpreter.run(program, split, server), () -> "two: " + program);
+      }
+    }
+  }
+
+  @Test
+  void underJtaNoUpdateIsLostAndASeededBugIsFound() {
+    try (Shop plain = Shop.on(Servers.POSTGRESQL).withoutStarter().start();
+        Shop jta = Shop.onJta().start();
+        Shop faulty = Shop.onJta().set("seeded-bug", true).start()) {
+      assertEquals(List.of(), seedsWithOtherRows(plain, jta));
+      assertFalse(seedsWithOtherRows(plain, faulty).isEmpty());
+    }
+  }
+
+  private static List<Long> seedsWithOtherRows(Shop plain, Shop other) {
+    return LongStream.rangeClosed(1, 15).boxed().filter(seed -> {
+      Program program = Program.generateMethods(seed);
+      Interpreter.Transcript expected = Interpreter.run(program, plain, Servers.POSTGRESQL);
+      Interpreter.Transcript actual = Interpreter.run(program, other, Servers.POSTGRESQL);
+      return !expected.accounts().equals(actual.accounts())
+          || !expected.items().equals(actual.items());
+    }).toList();
+  }
+}
