@@ -29,7 +29,10 @@ def package(stack: str, project: Path) -> Path:
                   *(f"org.springframework.{name}"
                     for name in ("boot.context.properties", "context.annotation",
                                  "transaction.jta")))
-        + example("class AssentConfiguration"), "utf-8")
+        + example("class AssentConfiguration").replace(  # A timeout only detects a hang.
+            "localFirst(true)",
+            "localFirst(true).promotionTimeout(java.time.Duration.ofMinutes(1))"),
+        "utf-8")
     subprocess.run([MAVEN, "-f", project, "package"], check=True)
     return project / "target/transfer-0.jar"
 
