@@ -31,6 +31,7 @@ import java.util.UUID;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Future;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledIfEnvironmentVariable;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -241,6 +242,8 @@ final class LocalFirstTest extends Bank {
   }
 
   @Test
+  @DisabledIfEnvironmentVariable(named = "ASSENT_TEST_MYSQL", matches = ".*",
+      disabledReason = "the tests' MySQL user can't grant privileges")
   void aMissingGrantForThePromotionHasARemedy() throws Exception {
     observe(MY, "CREATE USER IF NOT EXISTS narrow@'127.0.0.1', narrow@localhost");
     observe(MY, "GRANT ALL ON kept TO narrow@'127.0.0.1', narrow@localhost");
