@@ -1,4 +1,4 @@
-"""A FastAPI service for test_web_servers. POST /orders/{value} is the manual's sample."""
+"""A FastAPI service for test_web_servers."""
 import os
 from typing import Any, AsyncIterator, Iterator
 
@@ -6,7 +6,6 @@ import assent.asgi
 import assent.sqlalchemy
 import sqlalchemy as sa
 from connect import PATIENCE
-from entries import sample
 from fastapi import Depends, FastAPI
 from fastapi.responses import PlainTextResponse
 from sqlalchemy.ext.asyncio import AsyncSession, create_async_engine
@@ -47,6 +46,12 @@ def transaction_in_another_thread() -> Iterator[None]:
         yield
 
 
+def create_order(value: str, session: Any = Depends(get_session)) -> Any:
+    with client.transaction():
+        session.add_all([Order(v=value), Stock(v=value)])
+    return {"order": value}
+
+
 async def order_async(value: str, session: Any = Depends(get_async_session)) -> None:
     async with async_client.transaction():
         session.add_all([Order(v=value), Stock(v=value)])
@@ -63,6 +68,6 @@ def reserve(value: str, session: Any = Depends(get_session)) -> Any:
 app = FastAPI()
 app.add_middleware(assent.asgi.Middleware, client=async_client)
 app.post("/{value}")(reserve)
+app.post("/orders/{value}", status_code=201)(create_order)
 app.post("/async-orders/{value}", status_code=201)(order_async)
 app.post("/dependency/{value}", dependencies=[Depends(transaction_in_another_thread)])(reserve)
-exec(sample("Depends"), globals())

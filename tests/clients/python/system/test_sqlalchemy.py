@@ -207,9 +207,9 @@ class Registered(WithEngines):
         self.assert_kept("a b c", "a b c")
 
     def test_manual(self) -> None:
-        exec(sample("sessionmaker"), {"Order": Order, "Stock": Stock, "client": self.client,
-                                      "orders_engine": self.engine("psycopg2"),
-                                      "stock_engine": self.engine("pymysql")})
+        exec(sample("register(orders_engine", "sqlalchemy"),
+             {"Order": Order, "Stock": Stock, "client": self.client,
+              "orders_engine": self.engine("psycopg2"), "stock_engine": self.engine("pymysql")})
         self.assert_kept("sqlalchemy", "sqlalchemy")
 
     def test_thread_pool_takes_part(self) -> None:
