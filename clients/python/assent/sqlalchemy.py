@@ -162,6 +162,12 @@ class _Engines:
     def has_changes(self, session: Any) -> bool:
         return bool(self._pending(session)) or any(one.uncommitted for one in self._leases(session))
 
+    def has_only_read(self) -> bool:
+        checkouts = list(self._checkouts.values())
+        return (len(self._unit.own) == sum(one.enlisted for one in checkouts) and
+                not any(one.writes for one in checkouts) and
+                not any(map(self._pending, [*self.sessions, *self._earlier])))
+
     def _participants(self) -> Dict[Any, Any]:
         """Each session that takes part, with one of its engines."""
         found = {}

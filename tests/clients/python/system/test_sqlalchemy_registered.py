@@ -1,12 +1,15 @@
 """Registered engines in local-first transactions, in test mode, and under FastAPI."""
 import asyncio
+import sys
 from contextlib import suppress
-from typing import Any, AsyncIterator, List
+from typing import Any, AsyncIterator, List, Tuple
+from unittest import mock
 
 import assent
 import assent.sqlalchemy
 import sqlalchemy as sa
 from alchemy_setup import QUICK, Order, Stock, post
+from assent._integrations import starlette_responses
 from connect import async_client
 from entries import execute, insert, require
 from outage import stopped_server
@@ -107,3 +110,70 @@ class Registered(WithEngines):
         asyncio.run(main())
         execute(self.pg, "DELETE FROM entries WHERE v = 'X'")
         self.assert_kept("a", "a")
+
+    def exchange(self, endpoint: Any, method: str = "POST") -> Tuple[List[Any], List[Any]]:
+        """Serves one request in a dependency's block. Returns the statuses and bodies that were
+        sent before the end of the block, and those that were sent after it."""
+        fastapi = require("fastapi")
+        sent: List[Any] = []
+        early: List[Any] = []
+
+        async def send(message: Any) -> None:
+            sent.append(message.get("status") or message["body"])
+
+        async def main() -> None:
+            async def block() -> AsyncIterator[None]:
+                async with client.transaction():
+                    yield
+                    early.extend(sent)
+
+            app = fastapi.FastAPI(dependencies=[fastapi.Depends(block)])
+            app.add_api_route("/", endpoint, methods=[method])
+            async with async_client(self.cluster) as client:
+                with suppress(assent.Aborted):
+                    await app({"type": "http", "method": method, "path": "/", "query_string": b"",
+                               "headers": []}, asyncio.Event().wait, send)
+
+        asyncio.run(main())
+        return early, sent[len(early):]
+
+    def test_only_the_end_of_a_stream_waits(self) -> None:
+        def stream() -> Any:
+            with Session(binds=self.binds) as session:
+                session.add(Order(v="a"))
+                session.flush()
+                if fails:
+                    session.close()  # It prevents the commit.
+                session.commit()
+            return require("fastapi.responses").StreamingResponse(iter([b"1", b"2"]))
+
+        for fails, end in ((True, []), (False, [b""])):
+            self.assertEqual(self.exchange(stream), ([200, b"1", b"2"], end))
+            self.assert_kept("" if fails else "a", "")
+
+    def test_get_waits_only_after_a_write(self) -> None:
+        def read() -> Any:
+            return session.query(Order).count()
+
+        def add() -> Any:
+            session.add(Order(v="a"))
+            return 0
+
+        def write() -> Any:
+            session.execute(sa.text(insert("b")))
+            session.commit()
+            return 0
+
+        response = [200, b"0"]
+        with Session(self.binds[Order]) as session:
+            self.assertEqual(self.exchange(read, "GET"), (response, []))
+            for endpoint, method in ((read, "POST"), (add, "GET"), (write, "GET")):
+                self.assertEqual(self.exchange(endpoint, method), ([], response))
+        self.assert_kept("a b", "")
+
+    def test_unknown_starlette_is_reported(self) -> None:
+        for module in (None, object()):
+            with mock.patch.dict(sys.modules, {"starlette.middleware.exceptions": module}), \
+                    self.assertLogs("assent", "WARNING") as logs:
+                starlette_responses.install_hook.__wrapped__()
+            self.assertIn("this version of Starlette", logs.output[0])
