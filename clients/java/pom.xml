@@ -65,6 +65,13 @@
       <version>4.0.1</version>
       <scope>provided</scope>
     </dependency>
+    <!-- It is used only in a transaction to which Spring has added a synchronization. -->
+    <dependency>
+      <groupId>org.springframework</groupId>
+      <artifactId>spring-tx</artifactId>
+      <version>5.3.39</version>
+      <scope>provided</scope>
+    </dependency>
     <dependency>
       <groupId>org.junit.jupiter</groupId>
       <artifactId>junit-jupiter</artifactId>

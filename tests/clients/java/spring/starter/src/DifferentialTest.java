@@ -1,6 +1,8 @@
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
+import jakarta.persistence.EntityManager;
+import jakarta.persistence.EntityManagerFactory;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.LongStream;
@@ -8,6 +10,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.springframework.orm.jpa.EntityManagerHolder;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /** Generated programs behave alike without Assent, with it, and with their tables split. */
 final class DifferentialTest {
@@ -42,6 +46,27 @@ final class DifferentialTest {
       assertEquals(List.of(), seedsWithOtherRows(plain, jta));
       assertFalse(seedsWithOtherRows(plain, faulty).isEmpty());
     }
+  }
+
+  /** An early flush would end the session's auditing by Envers. */
+  @Test
+  void underJtaASessionOfOpenInViewIsFlushedOnlyAtTheCommit() {
+    Servers.POSTGRESQL.reset();
+    try (Shop jta = Shop.onJta().start()) {
+      EntityManagerFactory factory = jta.context.getBean(EntityManagerFactory.class);
+      try (EntityManager view = factory.createEntityManager()) {
+        TransactionSynchronizationManager.bindResource(factory, new EntityManagerHolder(view));
+        jta.client().run(tx -> {
+          jta.transactional(() -> jta.account(0).amount -= 10);
+          jta.transactional(() -> jta.account(0).amount -= 20);
+          assertEquals(100,
+              jta.orders.queryForObject("SELECT amount FROM shop_account WHERE id = 0", int.class));
+        });
+      } finally {
+        TransactionSynchronizationManager.unbindResource(factory);
+      }
+    }
+    assertEquals(70, Servers.POSTGRESQL.amounts("shop_account").get(0));
   }
 
   private static List<Long> seedsWithOtherRows(Shop plain, Shop other) {

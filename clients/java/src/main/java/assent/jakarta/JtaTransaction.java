@@ -102,6 +102,9 @@ record JtaTransaction(Unit unit) implements Transaction {
    * In a transaction that Spring did not begin, each transactional method has its own Hibernate
    * session, which is flushed only at the commit. The next method would read old rows, and
    * overwrite those changes. So the sessions are also flushed when Spring ends a method.
+   *
+   * <p>That is skipped if all sessions outlive the method. Hibernate runs its actions before
+   * completion only once, so Envers would not audit the later changes of such a session.
    */
   void register(Synchronization synchronization, boolean interposed) {
     unit.callbacks().add(new Callbacks.Callback(synchronization::beforeCompletion,
@@ -109,7 +112,8 @@ record JtaTransaction(Unit unit) implements Transaction {
     String type = synchronization.getClass().getName();
     if (type.startsWith("org.hibernate.")) {
       unit.callbacks().addFlush(synchronization::beforeCompletion);
-    } else if (type.equals(END_OF_SPRING_METHOD)) {
+    } else if (type.equals(END_OF_SPRING_METHOD)
+        && unit.callbacks().flushesAdded() > SpringSessions.lasting()) {
       unit.flushEarly();
     }
   }

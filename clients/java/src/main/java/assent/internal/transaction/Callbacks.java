@@ -22,6 +22,7 @@ public final class Callbacks {
   private final List<Callback> interposed = new ArrayList<>();
   private final Map<Object, Object> resources = Collections.synchronizedMap(new HashMap<>());
   private final Queue<Runnable> flushes = new ArrayDeque<>();
+  private int flushesAdded;
   private int regularCalled;
   private int interposedCalled;
   private boolean closed;
@@ -45,6 +46,12 @@ public final class Callbacks {
   /** Adds the flush of a persistence context, for {@link Unit#flushEarly}. */
   public synchronized void addFlush(Runnable flush) {
     flushes.add(flush);
+    flushesAdded++;
+  }
+
+  /** Including those that have been taken. */
+  public synchronized int flushesAdded() {
+    return flushesAdded;
   }
 
   /** Null if there is none. */
