@@ -10,10 +10,13 @@ import assent.AlreadyCommittedException;
 import assent.OutcomeUnknownException;
 import assent.TransactionOptions;
 import assent.spring.AssentHealthIndicator;
+import jakarta.persistence.EntityManager;
+import jakarta.persistence.EntityManagerFactory;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.sql.Connection;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
@@ -25,6 +28,8 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.health.contributor.Status;
 import org.springframework.dao.CannotAcquireLockException;
 import org.springframework.dao.DataAccessException;
@@ -32,8 +37,11 @@ import org.springframework.dao.DataIntegrityViolationException;
 import org.springframework.dao.DuplicateKeyException;
 import org.springframework.dao.PessimisticLockingFailureException;
 import org.springframework.jdbc.datasource.DataSourceUtils;
+import org.springframework.orm.jpa.EntityManagerHolder;
 import org.springframework.transaction.TransactionSystemException;
 import org.springframework.transaction.UnexpectedRollbackException;
+import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
 import shop.orders.Receipt;
 
 /** Transactions of the starter, with accounts in PostgreSQL and items in MariaDB. */
@@ -117,6 +125,26 @@ final class TransactionsTest {
     assertAmounts(70, 100);
   }
 
+  /** With open-in-view, both attempts use one entity manager. */
+  @Test
+  void aRetryDoesNotSeeTheEntitiesOfAnAbortedCommit() {
+    EntityManagerFactory factory = shop.context.getBean("stockFactory", EntityManagerFactory.class);
+    AtomicInteger attempts = new AtomicInteger();
+    try (EntityManager view = factory.createEntityManager()) {
+      TransactionSynchronizationManager.bindResource(factory, new EntityManagerHolder(view));
+      shop.client().run(TransactionOptions.DEFAULT.retryFor(Duration.ofMinutes(1)), tx -> {
+        shop.item(0).amount -= 10;
+        if (attempts.incrementAndGet() == 1) {
+          conflict();
+        }
+      });
+    } finally {
+      TransactionSynchronizationManager.unbindResource(factory);
+    }
+    assertEquals(2, attempts.get());
+    assertAmounts(100, 90);
+  }
+
   private static Throwable conflict() {
     return assertThrows(DataAccessException.class,
         () -> shop.orders.execute("DO $$ BEGIN RAISE serialization_failure; END $$"));
@@ -168,15 +196,16 @@ final class TransactionsTest {
           bothLocked.arriveAndAwaitAdvance();
           try {
             shop.stock.update("UPDATE shop_item SET amount = amount - 1 WHERE id = ?", 1 - id);
-          } catch (PessimisticLockingFailureException ignored) {
-            return;
+          } catch (PessimisticLockingFailureException victim) {
+            assertThrows(DataAccessException.class,
+                () -> shop.stock.update("UPDATE shop_item SET amount = 0 WHERE id = 2"));
           }
         }), task -> new Thread(task).start())
         .handle((none, e) -> e == null ? "ok" : e.getCause().getClass().getSimpleName()))
         .toList();
     assertEquals(List.of("UnexpectedRollbackException", "ok"),
         outcomes.stream().map(CompletableFuture::join).sorted().toList());
-    assertEquals(List.of(99, 99), MY.amounts("shop_item").subList(0, 2));
+    assertEquals(List.of(99, 99, 100), MY.amounts("shop_item").subList(0, 3));
   }
 
   @Test
@@ -255,11 +284,32 @@ final class TransactionsTest {
         Shop plain = through(relay).withoutStarter().start();
         Shop starter = through(relay).start()) {
       assertEquals(roundTrips(plain, relay), roundTrips(starter, relay));
-      relay.cutAfter("COMMIT");
-      assertInstanceOf(OutcomeUnknownException.class, assertThrows(TransactionSystemException.class,
-          () -> starter.transactional(() -> starter.account(0).amount--)).getCause());
     }
-    assertAmounts(97, 100);
+    assertAmounts(98, 100);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aLostReplyToCommitIsNoRollback(boolean rollsBack) throws Exception {
+    List<Integer> statuses = new ArrayList<>();
+    TransactionSynchronization hook = new TransactionSynchronization() {
+      @Override
+      public void afterCompletion(int status) {
+        statuses.add(status);
+      }
+    };
+    try (Relay relay = new Relay(PG.address());
+        Shop starter = through(relay)
+            .set("spring.transaction.rollback-on-commit-failure", rollsBack).start()) {
+      assertInstanceOf(OutcomeUnknownException.class, assertThrows(TransactionSystemException.class,
+          () -> starter.transactional(() -> {
+            TransactionSynchronizationManager.registerSynchronization(hook);
+            starter.account(0).amount--;
+            relay.cutAfter("COMMIT");
+          })).getCause());
+    }
+    assertAmounts(99, 100);
+    assertEquals(List.of(TransactionSynchronization.STATUS_UNKNOWN), statuses);
   }
 
   /** Without server-side statements, the relay can read every COMMIT. */

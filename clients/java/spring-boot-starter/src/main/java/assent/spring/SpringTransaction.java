@@ -39,6 +39,7 @@ final class SpringTransaction {
   private boolean ending;
   private Throwable error;
   private AbortedException deadlock;
+  private RuntimeException notRolledBack; // The error of a commit that may have had its effect.
 
   SpringTransaction(Unit unit, TransactionDefinition definition) {
     this.unit = unit;
@@ -128,6 +129,8 @@ final class SpringTransaction {
       if (!unit.hasEnded()) {
         noteError(e);
         rollBack();
+      } else if (unit.phase() != Unit.Phase.ABORTED && e instanceof RuntimeException failure) {
+        notRolledBack = failure;
       }
       throw e;
     }
@@ -138,12 +141,16 @@ final class SpringTransaction {
     error = cause;
   }
 
+  /** Spring may call it after a failed commit. If it returns, the hooks learn of a rollback. */
   void rollBack() {
     ending = true;
     try {
       contexts.forEach(PersistenceUnit.Context::rollBack);
     } finally {
       rollBackUnit();
+    }
+    if (notRolledBack != null) {
+      throw notRolledBack;
     }
   }
 
