@@ -3,6 +3,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import assent.AssentClient;
+import assent.ClientOptions;
 import assent.InvalidRequestException;
 import jakarta.jms.ConnectionFactory;
 import jakarta.persistence.EntityManagerFactory;
@@ -21,10 +22,12 @@ import org.hibernate.cache.spi.support.StorageAccess;
 import org.hibernate.engine.spi.SessionFactoryImplementor;
 import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.InitializingBean;
+import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.boot.jdbc.autoconfigure.DataSourceAutoConfiguration;
 import org.springframework.boot.jpa.EntityManagerFactoryBuilder;
+import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.core.NestedExceptionUtils;
 import org.springframework.jdbc.core.JdbcTemplate;
@@ -101,6 +104,19 @@ final class SetupTest {
         new JdbcTemplate(source).update("UPDATE shop_account SET amount = 0");
         throw new ArithmeticException();
       }));
+    }
+  }
+
+  /** Spring creates this client before it has registered the starter's post-processors. */
+  static class EarlyClient {
+    @Bean
+    static AssentClient assent() {
+      return new AssentClient(new ClientOptions().localFirst(true));
+    }
+
+    @Bean
+    static BeanPostProcessor needsTheClient(AssentClient client) {
+      return new BeanPostProcessor() {};
     }
   }
 
@@ -192,6 +208,20 @@ final class SetupTest {
     PG.reset();
     Shop.on(PG).jpa(false).with(RunsAtStart.class).start().close();
     assertEquals(100, PG.amounts("shop_account").get(0));
+  }
+
+  @Test
+  void runIsATransactionEvenIfAPostProcessorNeedsTheClient() {
+    PG.reset();
+    Shop.on(PG).jpa(false).with(EarlyClient.class, RunsAtStart.class).start().close();
+    assertEquals(100, PG.amounts("shop_account").get(0));
+  }
+
+  @Test
+  void aClientOfAParentContextIsRefused() {
+    try (var parent = new AnnotationConfigApplicationContext(EarlyClient.class)) {
+      assertRefused(Shop.on(PG).jpa(false).below(parent), "parent context");
+    }
   }
 
   @Test

@@ -32,6 +32,12 @@ final class Shop implements AutoCloseable {
         "spring.data.jpa.repositories.enabled", "false", "spring.jpa.open-in-view", "true",
         "server.address", "127.0.0.1", "server.port", "0", "server.shutdown", "immediate",
         "logging.level.root", "off", "assent.promotion-timeout", "60s"));
+    private ConfigurableApplicationContext parent;
+
+    Builder below(ConfigurableApplicationContext context) {
+      parent = context;
+      return this;
+    }
 
     Builder with(Class<?>... more) {
       sources.addAll(List.of(more));
@@ -58,9 +64,12 @@ final class Shop implements AutoCloseable {
 
     Shop start() {
       set("spring.autoconfigure.exclude", String.join(",", excluded));
-      return new Shop(new SpringApplicationBuilder(sources.toArray(Class<?>[]::new))
-          .registerShutdownHook(false).run(properties.entrySet().stream()
-              .map(one -> "--" + one.getKey() + "=" + one.getValue()).toArray(String[]::new)));
+      var application = new SpringApplicationBuilder(sources.toArray(Class<?>[]::new));
+      if (parent != null) {
+        application.parent(parent);
+      }
+      return new Shop(application.registerShutdownHook(false).run(properties.entrySet().stream()
+          .map(one -> "--" + one.getKey() + "=" + one.getValue()).toArray(String[]::new)));
     }
   }
 

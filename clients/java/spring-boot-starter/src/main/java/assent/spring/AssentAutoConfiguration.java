@@ -58,6 +58,11 @@ public final class AssentAutoConfiguration {
             + "starter's settings.", "Remove it, or create it with localFirst(true) and testMode("
             + properties.testMode() + ").");
       }
+      if (beans.getBeanNamesForType(AssentClient.class).length == 0) {
+        throw new UnsafeSetupException("The AssentClient bean belongs to a parent context, so its "
+            + "transactions would not include this context's data sources.",
+            "Define it in the same context as those.");
+      }
       return new Databases(client, properties, beans);
     }
 
@@ -81,8 +86,9 @@ public final class AssentAutoConfiguration {
 
     @Bean
     static BoundaryInstaller assentBoundaryInstaller(
-        ObjectProvider<AssentPlatformTransactionManager> manager) {
-      return new BoundaryInstaller(manager);
+        ObjectProvider<AssentPlatformTransactionManager> manager,
+        ConfigurableListableBeanFactory beans) {
+      return new BoundaryInstaller(manager, beans);
     }
   }
 
