@@ -250,7 +250,7 @@ final class LocalFirstTest extends Bank {
     HikariDataSource pool = pool(MY);
     pool.setUsername("narrow");
     AssentDataSource narrow = new AssentDataSource(client, MY, pool);
-    assertFails(SQLException.class, "INSERT and UPDATE on the table assent_names",
+    assertFails(SQLException.class, "INSERT on the table assent_names",
         () -> client.run(tx -> {
           run(narrow, insert("a"));
           run(pg, insert("a"));

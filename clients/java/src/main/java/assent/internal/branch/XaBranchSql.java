@@ -74,7 +74,7 @@ final class XaBranchSql extends BranchSql {
         throw e;
       }
       throw new SQLException(e.getMessage() + ": run `assentctl doctor`, and give the "
-          + "application's user INSERT and UPDATE on the table assent_names", e.getSQLState(),
+          + "application's user INSERT on the table assent_names", e.getSQLState(),
           e.getErrorCode(), e);
     }
   }
