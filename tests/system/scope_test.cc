@@ -231,7 +231,7 @@ TEST_F(PostgresScopeTest, BadMemberIsRefusedWithTheRemedy) {
     return message;
   };
   EXPECT_THAT(refusal("x','y", silent, client::Dialect::kMysql), HasSubstr("'x','y' must match"));
-  EXPECT_THAT(refusal("orders", silent, {}), HasSubstr("pass Dialect::kPostgres"));
+  EXPECT_THAT(refusal("orders", silent, {}), HasSubstr("pass its Dialect"));
   EXPECT_THAT(refusal("orders", silent, client::Dialect::kPostgres), HasSubstr("first field"));
 }
 
