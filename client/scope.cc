@@ -20,12 +20,12 @@ using std::chrono::milliseconds;
 // The local member holds a connection and locks while the promotion waits for a leader.
 constexpr milliseconds kPromotionWait{2'000};
 
-WorkFailure ScopeFailure(Status status, const std::string& resource = "") {
+WorkFailure ScopeFailure(const Status& status, const std::string& resource = "") {
   const bool unreachable = status.code() == Code::kUnavailable ||
                            status.code() == Code::kDeadlineExceeded ||
                            status.code() == Code::kResourceExhausted;
   WorkFailure failure = internal::Doomed(
-      unreachable ? AbortCause::kBranchVotedNo : AbortCause::kClientRollback, std::move(status));
+      unreachable ? AbortCause::kBranchVotedNo : AbortCause::kClientRollback, status);
   failure.error.resource = resource;
   if (unreachable) failure.error.cause = BranchCause::kUnavailable;
   return failure;
