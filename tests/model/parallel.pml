@@ -89,9 +89,9 @@ byte chosen[TERMS + 1];
 
 /* ---- The leader that began the transaction ---- */
 
-inline ProposeStage() {
+/* Only a released leader takes this step, so it is not an inline that the sources name. */
+#define ProposeStage() \
   d_step { phase[1] == ACTIVE -> phase[1] = VOTING; prepare = 1; stage_in_flight = (term == 1) }
-}
 
 /* Without writers, DECIDE-A removes STAGE. */
 inline CountVote() {
