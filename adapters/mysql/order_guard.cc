@@ -1,7 +1,7 @@
 #include "adapters/mysql/order_guard.h"
 
 #include "adapters/common/commit_order.h"
-#include "adapters/mysql/finish.h"
+#include "adapters/mysql/listing.h"
 #include "adapters/mysql/primary.h"
 #include "base/concat.h"
 #include "base/mutant.h"

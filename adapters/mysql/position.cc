@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "adapters/mysql/errors.h"
-#include "adapters/mysql/finish.h"
+#include "adapters/mysql/listing.h"
 #include "adapters/mysql/primary.h"
 
 namespace assent::adapters::mysql {
