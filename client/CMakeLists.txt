@@ -5,7 +5,8 @@ set(client_sources
   internal/branch/app_branch_impl.cc internal/branch/legacy_steps.cc internal/branch/local_commit.cc internal/branch/local_steps.cc
   internal/branch/session_watch.cc internal/drivers/sessions.cc internal/transaction/begin_request.cc internal/transaction/body.cc
   internal/transaction/branch_impl.cc internal/transaction/enlist.cc internal/transaction/held_lock.cc
-  internal/transaction/join_calls.cc internal/transaction/transaction_impl.cc internal/transaction/transaction_join.cc
+  internal/transaction/join_calls.cc internal/transaction/local_phase.cc
+  internal/transaction/transaction_impl.cc internal/transaction/transaction_join.cc
   internal/transaction/transaction_operations.cc internal/transaction/verdict.cc internal/transport/agent_choice.cc
   internal/transport/agent_directory.cc internal/transport/agent_impl.cc internal/transport/agent_set.cc
   internal/transport/begun_ahead.cc internal/transport/call_stream.cc internal/transport/coordinators.cc

@@ -26,9 +26,10 @@ class TransactionImpl;
 // so do Commit, Rollback and the destructor of the Transaction.
 class AppBranch {
  public:
+  // "(local)" while the transaction is local.
   const std::string& gid() const;
   const std::string& resource() const;
-  // "postgresql", "mariadb" or "mysql".
+  // "postgresql", "mariadb" or "mysql". Empty while the transaction is local.
   const std::string& kind() const;
 
   // Ends the work and prepares the session. Only for those who want it earlier than Commit, which

@@ -73,6 +73,15 @@ Result<Transaction> Client::Snapshot(const std::vector<std::string>& resources,
 Result<Transaction> Client::BeginWithCause(BeginOptions options, BranchCause* session_cause) {
   if (internal::Forked()) return internal::ForkError();
   if (Status status = internal::CheckBegin(options); !status.ok()) return status;
+  if (internal::BeginsLocally(options)) {
+    const auto impl = std::make_shared<internal::TransactionImpl>(impl_, options, /*shared=*/true);
+    Transaction transaction(impl);
+    if (options.branches.empty()) return transaction;
+    const auto member = impl->local_phase()->Add(options.branches.front());
+    if (member.ok()) return transaction;
+    *session_cause = member.error().cause;
+    return member.status();
+  }
   const bool three_phase = options.protocol == Protocol::kThreePhase;
   std::string traceparent = rpc::SendableTraceparent(options.traceparent);
   // One that was begun ahead belongs to no span.

@@ -71,6 +71,8 @@ struct PlannedBranch {
   std::optional<AppSession> session;
   // With `session`. Unset: kApp.
   std::optional<Finisher> finisher;
+  // With BeginOptions::local_first, unless `session` is a PqxxSession or a MysqlSession.
+  std::optional<Dialect> dialect = {};
 };
 
 // How a transaction commits.
@@ -119,6 +121,9 @@ struct BeginOptions {
   bool one_phase = false;
   // Applies to every branch and join.
   TransactionIsolation isolation = TransactionIsolation::kNone;
+  // The transaction is its database's own, like a Scope, until it gets a second session or needs a
+  // gtrid. No effect with a key, `isolation`, kThreePhase, or `branches` other than one session.
+  bool local_first = false;
 };
 
 struct JoinOptions {
@@ -187,6 +192,7 @@ struct EnlistOptions {
   // The gid of a branch of this transaction whose PREPARE failed or had an unclear end: the work is
   // done anew, as a new attempt. What became of the old one no longer matters.
   std::string again;
+  std::optional<Dialect> dialect = {};  // As in PlannedBranch.
 };
 
 // When Commit answers.

@@ -56,7 +56,6 @@ RunResult Client::RunWith(const std::function<BeginOptions()>& options, const Bo
     bool transient = false;
     if (transaction.ok()) {
       refused_before = false;
-      result.gtrid = transaction->gtrid();
       if (!transaction->already_committed()) {
         const internal::BodyEnd end =
             internal::RunBody(*transaction->impl_, [&] { return body(*transaction); });
@@ -64,6 +63,7 @@ RunResult Client::RunWith(const std::function<BeginOptions()>& options, const Bo
         result.exception = end.exception;
       }
       static_cast<CommitResult&>(result) = transaction->Commit();
+      if (!transaction->local()) result.gtrid = transaction->gtrid();
       transient = result.aborted() && result.abort.retryable();
     } else {
       result.error = transaction.status();

@@ -68,8 +68,6 @@ class Scope {
   friend class Client;
   struct State;
   Scope(const Client& client, ScopeOptions options);
-  // Also begins `second`, if it is not null.
-  WorkStatus BeginGlobal(const std::string& resource, const AppSession* second);
 
   std::unique_ptr<State> state_;
 };

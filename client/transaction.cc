@@ -116,7 +116,13 @@ Transaction::~Transaction() {
   if (impl_) impl_->Abandon();
 }
 
-const std::string& Transaction::gtrid() const { return impl_->gtrid(); }
+const std::string& Transaction::gtrid() const {
+  static const std::string* const none = new std::string;
+  (void)impl_->Promote();  // A failure prevents the commit.
+  return impl_->local() ? *none : impl_->gtrid();
+}
+
+bool Transaction::local() const { return impl_->local(); }
 bool Transaction::already_committed() const { return impl_->already_committed(); }
 const std::string& Transaction::traceparent() const { return impl_->traceparent(); }
 
@@ -126,7 +132,8 @@ std::chrono::milliseconds Transaction::remaining() const { return impl_->deadlin
 
 TransactionContext Transaction::context() const {
   impl_->local_commit().RuleOut();
-  return {gtrid(), remaining(), impl_->token()};
+  const std::string& id = gtrid();
+  return {id, remaining(), impl_->token()};
 }
 
 WorkResult<Branch> Transaction::Open(const Agent& agent, std::string resource,
@@ -153,7 +160,13 @@ WorkResult<std::vector<Branch>> Transaction::OpenAll(std::vector<Opening> openin
 
 WorkResult<AppBranch> Transaction::Enlist(const Agent& agent, std::string resource,
                                           AppSession session, EnlistOptions options) {
-  auto branch = impl_->Track({}, [&] {
+  // Only an agent can check a role or register another attempt.
+  const bool needs_agent = !options.role.empty() || !options.again.empty();
+  auto branch = impl_->Track({.promotes = needs_agent}, [&] {
+    if (internal::LocalPhase* phase = impl_->local_phase(); phase != nullptr && !needs_agent) {
+      auto added = phase->Add({resource, session, options.finisher, options.dialect});
+      if (!added.ok() || *added) return added;
+    }
     return internal::EnlistBranch(
         *impl_, {agent.impl_, std::move(resource), std::move(session), std::move(options)});
   });

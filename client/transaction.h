@@ -34,7 +34,7 @@ struct JoinResult;
 
 // The result of the last attempt of Client::Run.
 struct [[nodiscard]] RunResult : CommitResult {
-  std::string gtrid;  // Empty if Begin failed.
+  std::string gtrid;  // Empty if Begin failed, or if the transaction stayed local.
   int attempts = 0;
   // The error of Begin or of the body, if either failed.
   Status error;
@@ -78,8 +78,12 @@ class Transaction {
   ~Transaction();
 
   // Store it with the business record *before* Commit if the outcome must be found again after a
-  // crash of this service (Client::Resolve).
+  // crash of this service (Client::Resolve). It promotes a local transaction. The result is empty
+  // if that transaction has ended, or if no coordinator answers, which prevents the commit.
   const std::string& gtrid() const;
+
+  // It was begun with BeginOptions::local_first, and has not been promoted.
+  bool local() const;
 
   // BeginOptions::client_key was committed before: there is nothing to do, Open and Enlist are
   // refused, no session was touched, and Commit answers kCommitted.
@@ -96,7 +100,8 @@ class Transaction {
   // Time left until the deadline, as far as known here; never negative.
   std::chrono::milliseconds remaining() const;
 
-  // To pass the transaction on to another service, which calls Client::Join.
+  // To pass the transaction on to another service, which calls Client::Join. It promotes a local
+  // transaction, as gtrid() does.
   TransactionContext context() const;
 
   // Opens a branch on one of the agent's resources. The coordinator knows of it before this

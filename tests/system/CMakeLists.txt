@@ -14,7 +14,7 @@ if(ASSENT_GRPC)
                   assent::link_metrics assent::proto assent::rpc PkgConfig::LIBPQXX mysqlcppconn
     PROGRAMS ${programs} bank_transfer)
 
-  assent_test(NAME short_paths_test LABEL db system_quick SOURCES batch_test.cc isolation_test.cc one_phase_test.cc scope_test.cc
+  assent_test(NAME short_paths_test LABEL db system_quick SOURCES batch_test.cc isolation_test.cc one_phase_test.cc scope_test.cc local_first_test.cc
     LIBS assent_system_fixture assent::test_support assent::test_scrape assent::client assent::pqxx assent::mysqlcppconn
          assent::proto assent::rpc
     PROGRAMS ${programs})

@@ -39,6 +39,12 @@ class ScopeFixture : public SystemTest {
     if (!IsSkipped() && !HasFatalFailure()) app_ = std::make_unique<Application>();
     NextId();
   }
+  // Its coordinator does not exist.
+  static client::Client Disconnected() {
+    return client::Client::Connect(
+               {.endpoints = {"127.0.0.1:" + std::to_string(test_support::PickFreePort())}})
+        .value();
+  }
   void NextId() {
     static int number = 0;
     id_ = "scope" + std::to_string(++number);

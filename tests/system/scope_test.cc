@@ -18,12 +18,6 @@ class ScopeTest : public ScopeFixture, public testing::WithParamInterface<Databa
  protected:
   static Database First() { return GetParam(); }
   static Database Second() { return OtherThan(GetParam()); }
-  // Its coordinator does not exist.
-  static client::Client Disconnected() {
-    return client::Client::Connect(
-               {.endpoints = {"127.0.0.1:" + std::to_string(test_support::PickFreePort())}})
-        .value();
-  }
 };
 INSTANTIATE_TEST_SUITE_P(First, ScopeTest, testing::Values(Database::kPostgres, Database::kMariadb),
                          testing::PrintToStringParamName());

@@ -14,7 +14,7 @@ Status CheckMember(const std::string& resource, const AppSession& session,
   }
   if (!dialect) {
     return InvalidArgument("the session of '" + resource +
-                           "' has no dialect: pass its Dialect to Use");
+                           "' has no dialect: pass its Dialect with it");
   }
   if (*dialect == Dialect::kPostgres && !session.tells()) {
     return InvalidArgument("the session of '" + resource +

@@ -9,6 +9,9 @@
 
 namespace assent::client::internal {
 
+// Stands for the gtrid and the gid in messages until the transaction is promoted.
+inline constexpr char kLocalId[] = "(local)";
+
 struct LocalSteps {
   // `prepare` has the statements that precede `one_phase_commit`, and prepares nothing.
   v1::BranchStatements statements;

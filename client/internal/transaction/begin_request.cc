@@ -11,7 +11,6 @@ namespace {
 
 constexpr size_t kNameBytesMax = 128;
 constexpr size_t kPlannedBranchesMax = 64;
-constexpr milliseconds kTimeoutMax = std::chrono::hours(1);
 
 // An unclear Begin may be repeated: it costs an id, and what it began ends at its deadline.
 bool MayBeginAgain(const Failure& failure) {
@@ -109,6 +108,15 @@ Status AskToBegin(Coordinators& coordinators, v1::BeginRequest request, millisec
   if (failure.gtrid.empty()) return failure.status;
   return {failure.status.code(),
           failure.status.message() + " (live transaction: " + failure.gtrid + ")"};
+}
+
+WorkFailure FailedToBegin(const Status& status, const std::string& resource) {
+  const bool transient = MayBeginAgain({.status = status});
+  WorkFailure failure =
+      Doomed(transient ? AbortCause::kBranchVotedNo : AbortCause::kClientRollback, status);
+  failure.error.resource = resource;
+  if (transient) failure.error.cause = BranchCause::kUnavailable;
+  return failure;
 }
 
 Status TakeRegistered(const BeginOptions& options, v1::BeginReply reply,

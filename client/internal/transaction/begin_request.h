@@ -6,12 +6,15 @@
 #include <string>
 
 #include "assent/v1/transaction_service.pb.h"
+#include "client/internal/transport/work_failure.h"
 #include "client/options.h"
 
 namespace assent::client::internal {
 
 class Coordinators;
 class TransactionImpl;
+
+inline constexpr std::chrono::milliseconds kTimeoutMax = std::chrono::hours(1);
 
 v1::BeginRequest ToProto(const BeginOptions& options);
 
@@ -22,6 +25,8 @@ Status CheckBegin(const BeginOptions& options);
 // Retries for `wait` while no coordinator answers or one is at a limit.
 Status AskToBegin(Coordinators& coordinators, v1::BeginRequest request,
                   std::chrono::milliseconds wait, v1::BeginReply* reply, std::string* traceparent);
+// The failure of a local-first transaction that could not begin a session or be promoted.
+WorkFailure FailedToBegin(const Status& status, const std::string& resource = "");
 // Takes the token out of the reply.
 std::shared_ptr<TransactionImpl> MakeBegun(const std::shared_ptr<Coordinators>& coordinators,
                                            v1::BeginReply* reply, std::string traceparent);

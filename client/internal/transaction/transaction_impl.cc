@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/random.h"
+#include "client/internal/branch/local_steps.h"
 #include "client/internal/transaction/begin_request.h"
 #include "client/internal/transaction/held_lock.h"
 #include "client/internal/transaction/verdict.h"
@@ -60,6 +61,25 @@ bool MayAskAgain(const Failure& failure) {
       return true;  // Anything unforeseen leaves the outcome in doubt: ask.
   }
   return true;
+}
+
+TransactionImpl::TransactionImpl(std::shared_ptr<Coordinators> coordinators,
+                                 const BeginOptions& options, bool shared)
+    : coordinators_(std::move(coordinators)),
+      gtrid_(kLocalId),
+      origin_(Origin::kBegun),
+      local_phase_(std::make_unique<LocalPhase>(*coordinators_, *this, options, shared)),
+      strict_(options.strict),
+      open_(false) {}
+
+void TransactionImpl::Adopt(v1::BeginReply* reply, std::string traceparent) {
+  coordinators_->NoteBegun();
+  MutexLock lock(mutex_);
+  gtrid_ = reply->gtrid();
+  deadline_ = coordinators_->clock().Now() + milliseconds(reply->remaining_ms());
+  traceparent_ = std::move(traceparent);
+  token_ = std::move(*reply->mutable_token());
+  open_ = true;
 }
 
 Status TransactionImpl::TakesWork() {
@@ -148,6 +168,7 @@ AppBranches TransactionImpl::held() {
 
 std::optional<WorkFailure> TransactionImpl::Prepare(const AppBranches& branches) {
   if (Forked()) return Harmless(ForkError());
+  if (WorkStatus promoted = Promote(); !promoted.ok()) return WorkFailure{.error = promoted.error()};
   if (Status status = TakesWork(); !status.ok()) {
     return WorkFailure{.error = {.status = status, .doomed = status.code() == Code::kAborted}};
   }
@@ -228,14 +249,19 @@ std::optional<CommitResult> TransactionImpl::Settled() {
 }
 
 std::optional<CommitResult> TransactionImpl::PrepareToCommit(milliseconds retry_for) {
-  bool doomed = false;
   {
     MutexLock lock(mutex_);
     if (auto settled = Settled()) return settled;
     if (!std::exchange(ended_, true)) DoomIfIncomplete();
+  }
+  const bool locally = EndsLocally();  // A promotion that is still running may doom it.
+  bool doomed = false;
+  {
+    MutexLock lock(mutex_);
     doomed = rolls_back_ || doom_;
   }
   if (!doomed) {
+    if (locally) return Keep(local_phase_->Commit());
     const AppBranches own = held();
     const auto ended = local_commit_.Try(own, [&](v1::OnePhase* answer) {
       return SendCommit(Acknowledgement::kDecided, coordinators_->clock().Now() + retry_for,
@@ -343,6 +369,7 @@ void TransactionImpl::ReleaseSessions() {
 }
 
 CommitResult TransactionImpl::EndByRollback(milliseconds retry_for) {
+  const bool locally = EndsLocally();
   const std::optional<WorkError> error = failure();
   const bool write_refused = error && error->cause == BranchCause::kReadOnlyViolation;
   AbandonAll(held(), write_refused);
@@ -350,6 +377,7 @@ CommitResult TransactionImpl::EndByRollback(milliseconds retry_for) {
     MutexLock lock(mutex_);
     if (doom_) doom_->error.cause = BranchCause::kNotPrimary;
   }
+  if (locally) return local_phase_->RolledBack();
   return EndOwn(SendAbort(retry_for), Acknowledgement::kDecided, {});
 }
 

@@ -17,6 +17,7 @@
 #include "client/internal/branch/app_branch_impl.h"
 #include "client/internal/branch/local_commit.h"
 #include "client/internal/transaction/join_calls.h"
+#include "client/internal/transaction/local_phase.h"
 #include "client/internal/transport/agent_impl.h"
 #include "client/internal/transport/coordinators.h"
 #include "client/internal/values/fork.h"
@@ -40,6 +41,7 @@ struct Operation {
   // The scope is a branch's gid, or empty for calls that open branches.
   std::string scope;
   bool may_fail = false;
+  bool promotes = true;  // It needs a gtrid.
 };
 
 // Thread-safe, but for the sessions of the application, which one thread at a time may use.
@@ -62,6 +64,9 @@ class TransactionImpl {
         open_(origin == Origin::kBegun) {
     if (open_) coordinators_->NoteBegun();
   }
+  // Begins a local-first transaction. `shared` is as in LocalPhase.
+  TransactionImpl(std::shared_ptr<Coordinators> coordinators, const BeginOptions& options,
+                  bool shared);
   ~TransactionImpl() {
     if (join_ && join_->open_ended() && !Forked()) FinishOpenEnded();
     if (open_) coordinators_->open().Left(deadline_);
@@ -71,8 +76,8 @@ class TransactionImpl {
 
   const std::string& gtrid() const { return gtrid_; }
   const std::string& token() const { return token_; }
-  const std::string& traceparent() const { return traceparent_; }
-  Deadline deadline() const { return {coordinators_->clock(), deadline_}; }
+  const std::string& traceparent() const { return local() ? local_phase_->traceparent() : traceparent_; }
+  Deadline deadline() const { return {coordinators_->clock(), local() ? local_phase_->deadline() : deadline_}; }
   bool already_committed() const { return origin_ == Origin::kCommittedBefore; }
   bool joined() const { return origin_ == Origin::kJoined; }
   SessionThreads& threads() const { return coordinators_->session_threads(); }
@@ -87,6 +92,14 @@ class TransactionImpl {
   bool strict() const { return strict_; }
   LocalCommit& local_commit() { return local_commit_; }
 
+  // Null unless the transaction began locally.
+  LocalPhase* local_phase() const { return local_phase_.get(); }
+  bool local() const { return local_phase_ && !local_phase_->promoted(); }
+  // Does nothing unless the transaction is local.
+  WorkStatus Promote() { return local_phase_ ? local_phase_->Promote() : Done{}; }
+  // Makes a local transaction the global one that Begin has returned.
+  void Adopt(v1::BeginReply* reply, std::string traceparent) EXCLUDES(mutex_);
+
   // Runs `work`, which returns a WorkResult, and records its failure.
   template <typename Work>
   auto Track(const Operation& operation, Work work) -> decltype(work()) {
@@ -96,7 +109,7 @@ class TransactionImpl {
       std::atomic<int>& count;
       ~Running() { --count; }
     } const running{running_};
-    std::optional<WorkError> error = StartOperation();
+    std::optional<WorkError> error = StartOperation(operation);
     if (!error) {
       auto result = work();
       if (result.ok()) {
@@ -160,8 +173,8 @@ class TransactionImpl {
     WorkError error;
   };
 
-  // Counts the operation as running, and starts an open-ended join.
-  std::optional<WorkError> StartOperation() EXCLUDES(mutex_);
+  // Counts the operation as running, and promotes the transaction or starts an open-ended join.
+  std::optional<WorkError> StartOperation(const Operation& operation) EXCLUDES(mutex_);
   void EndOperation(const Operation& operation, WorkError* error) EXCLUDES(mutex_);
   void DoomIfIncomplete() REQUIRES(mutex_);
 
@@ -175,6 +188,7 @@ class TransactionImpl {
   // Hands back the connections whose branches this process will not finish.
   void ReleaseSessions() EXCLUDES(mutex_);
 
+  bool EndsLocally() { return local_phase_ && local_phase_->EndsLocally(); }
   // What holds for a result that no coordinator has to be asked for.
   std::optional<CommitResult> Settled() REQUIRES(mutex_);
   // Prepares our own branches. Nothing: Commit may be sent. Otherwise the transaction has ended
@@ -192,10 +206,12 @@ class TransactionImpl {
   CommitResult Keep(CommitResult result) EXCLUDES(mutex_);
 
   const std::shared_ptr<Coordinators> coordinators_;  // Shared with every transaction of a client.
-  const std::string gtrid_;
-  const MonotonicTime deadline_;
+  // Adopt sets the gtrid, deadline, traceparent and token before local() becomes false.
+  std::string gtrid_;
+  MonotonicTime deadline_;
   const Origin origin_;
-  const std::string traceparent_;
+  std::string traceparent_;
+  std::unique_ptr<LocalPhase> local_phase_;
   std::unique_ptr<JoinCalls> join_;  // Set exactly if joined().
   std::string token_;
   bool strict_ = false;

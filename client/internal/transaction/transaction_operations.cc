@@ -4,12 +4,17 @@
 
 namespace assent::client::internal {
 
-std::optional<WorkError> TransactionImpl::StartOperation() {
+std::optional<WorkError> TransactionImpl::StartOperation(const Operation& operation) {
+  bool starts_join = false;
   {
     MutexLock lock(mutex_);
     ++running_;
-    if (!join_ || join_->started() || ended_ || doom_) return std::nullopt;
+    starts_join = join_ && !join_->started() && !ended_ && !doom_;
   }
+  if (operation.promotes) {
+    if (WorkStatus promoted = Promote(); !promoted.ok()) return promoted.error();
+  }
+  if (!starts_join) return std::nullopt;
   const Status status = join_->Start().status();
   if (status.ok()) return std::nullopt;
   if (status.code() != Code::kFailedPrecondition) return WorkError{.status = status};

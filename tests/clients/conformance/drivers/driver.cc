@@ -12,6 +12,7 @@
 #include <map>
 #include <memory>
 #include <nlohmann/json.hpp>
+#include <set>
 #include <stdexcept>
 #include <string>
 #include <utility>
@@ -226,8 +227,9 @@ class Driver {
   std::string Body(Transaction& transaction, bool one_phase = false) {
     transaction_ = &transaction;
     branches_.clear();
-    Send({{"gtrid", transaction.gtrid()},
-          {"context", one_phase ? "" : transaction.context().ToString()}});
+    const bool local = transaction.local();
+    Send({{"gtrid", local ? "" : transaction.gtrid()},
+          {"context", one_phase || local ? "" : transaction.context().ToString()}});
     while (!is_child_) {
       const Json command = Receive();
       if (command.at("op") == "return") return command.at("value");
@@ -241,7 +243,8 @@ class Driver {
   Json Transact(const Json& command) {
     BeginOptions options{.client_key = command.value("key", ""),
                          .traceparent = command.value("traceparent", ""),
-                         .one_phase = command.value("one_phase", false)};
+                         .one_phase = command.value("one_phase", false),
+                         .local_first = command.value("local_first", false)};
     if (command.value("protocol", "") == "3pc") options.protocol = Protocol::kThreePhase;
     if (command.value("protocol", "") == "parallel") options.protocol = Protocol::kParallel;
     if (command.value("serializable", false))
@@ -250,15 +253,19 @@ class Driver {
       options.isolation = TransactionIsolation::kSnapshot;
       options.branches.push_back({.resource = resource});
     }
-    for (const Json& resource : command.value("own", Json::array()))
-      options.branches.push_back({resource, connections_.Session(resource)});
+    const auto own = command.value("own", std::set<std::string>());
+    for (const Json& resource : command.value("own", Json::array())) {
+      if (!options.local_first) options.branches.push_back({resource, connections_.Session(resource)});
+    }
     const auto body = [&](Transaction& transaction) {
+      if (options.local_first) unused_ = own;
       Body(transaction, options.one_phase);
       return Ok();
     };
     const RunResult result = client_.Run(
         options, body, command.value("retry", false) ? kPatience : std::chrono::milliseconds(0));
     if (is_child_) std::exit(0);  // NOLINT(concurrency-mt-unsafe): exit handlers are under test.
+    unused_.clear();
     transaction_ = nullptr;
     return ToReply(result);
   }
@@ -323,6 +330,8 @@ class Driver {
   Json Work(const std::string& op, const Json& command) {
     const std::string resource = command.at("resource");
     const std::string text = command.value("sql", "");
+    if (op == "query" && unused_.erase(resource) > 0)
+      Unwrap(transaction_->Enlist(AgentOf(resource), resource, connections_.Session(resource)));
     if (command.contains("parameters"))
       return connections_.RunWith(resource, text, command.at("parameters").at(0));
     if (op == "query") return connections_.Run(resource, text, transaction_ != nullptr);
@@ -363,6 +372,10 @@ class Driver {
       if (transaction_ != nullptr) return Unwrap(transaction_->Lock(command.at("name"), options));
       lock_ = std::make_unique<NamedLock>(Unwrap(client_.Lock(command.at("name"), options)));
       value = lock_->token();
+    } else if (op == "context") {
+      const TransactionContext context = transaction_->context();
+      if (const auto failure = transaction_->failure()) throw std::runtime_error(failure->status.message());
+      value = context.ToString();
     } else if (op == "held") {
       value = lock_->held();
     } else if (op == "unlock") {
@@ -389,6 +402,7 @@ class Driver {
   const Agent learned_ = Unwrap(client_.Agents({.retry_for = patience_}));
   Transaction* transaction_ = nullptr;
   std::map<std::string, Branch> branches_;
+  std::set<std::string> unused_;  // Own connections that are enlisted at their first query.
   std::function<void(const std::string&)> task_;
   std::future<void> running_;
   std::unique_ptr<NamedLock> lock_;
