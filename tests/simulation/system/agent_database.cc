@@ -23,7 +23,7 @@ Refusal Lost() {
 }  // namespace
 
 AgentDatabase::AgentDatabase(World& world, AgentLife& agent, SimDatabase& database)
-    : world_(world), agent_(agent), database_(database), life_(agent.life()) {
+    : world_(world), agent_(agent), database_(database), lookup_(std::make_shared<NameLookup>(database, world.checker, world.naming_bug)), life_(agent.life()) {
   Watch();
 }
 
@@ -165,9 +165,9 @@ void AgentDatabase::FinishVia(const Gid& gid, agent::Decision decision, const st
                               std::function<void(std::optional<agent::FinishAnswered>)> then) {
   via.agent = agent_.incarnation();
   Ask<agent::FinishAnswered>(
-      [&database = database_, gid, decision, word, via,
+      [lookup = lookup_, gid, decision, word, via,
        vote = evidence.substr(0, evidence.find(kApps))] {
-        return database.Finish(gid, decision, vote, word, via);
+        return lookup->Finish(gid, decision, vote, word, via);
       },
       [this, gid, then = std::move(then)](std::optional<agent::FinishAnswered> answer) {
         if (!answer) {
@@ -231,12 +231,12 @@ void AgentDatabase::LookUp(std::vector<agent::Look> looks) {
 void AgentDatabase::Look(std::vector<agent::Look> looks) {
   using Answers = std::optional<std::vector<adapters::PrepareAnswer>>;
   Ask<Answers>(
-      [&database = database_, looks]() -> Answers {
+      [&database = database_, lookup = lookup_, looks]() -> Answers {
         if (!database.up()) return std::nullopt;
         std::vector<adapters::PrepareAnswer> answers;
         for (const agent::Look& look : looks) {
           adapters::PrepareAnswer& answer = answers.emplace_back();
-          if (const auto found = database.Find(look.branch.gid)) {
+          if (const auto found = lookup->Find(look.branch.gid)) {
             answer.vote = adapters::Vote::kYes;
             answer.evidence = *found + std::string(kApps);
             answer.stamp = database.stamp();
@@ -268,16 +268,17 @@ void AgentDatabase::Inspect(agent::CoordinatorLink* from, uint64_t id,
                             adapters::InspectRequest request) {
   using Inspections = Result<std::vector<branch::Inspection>>;
   Ask<Inspections>(
-      [&database = database_, request = std::move(request)]() -> Inspections {
-        const auto listed = database.List();
+      [&database = database_, lookup = lookup_, request = std::move(request)]() -> Inspections {
+        const auto listed = lookup->List();
         if (!listed) return Unavailable("away");
+        if (request.list_all && lookup->AnyUnidentified()) return Unavailable("unidentified");
         std::vector<branch::Inspection> answer;
         for (const adapters::InspectedBranch& one : request.branches) {
           const std::string vote = one.evidence.substr(0, one.evidence.find(kApps));
           answer.push_back({.gid = one.gid,
                             .found = request.one_phase
                                          ? database.LocalOutcome(vote)
-                                         : database.Inspect(one.gid, vote, one.journal)});
+                                         : lookup->Inspect(one.gid, vote, one.journal)});
         }
         if (!request.list_all) return answer;
         for (const agent::ListedBranch& one : *listed) {
@@ -343,7 +344,7 @@ void AgentDatabase::Probe() {
 void AgentDatabase::List(bool ask_all) {
   using Listed = std::optional<std::vector<agent::ListedBranch>>;
   Ask<Listed>(
-      [&database = database_] { return database.List(); },
+      [lookup = lookup_] { return lookup->List(); },
       [this, ask_all, began = agent_.clock().Now()](std::optional<Listed> answer) {
         if (!answer || !*answer) {
           agent_.ToDriver(

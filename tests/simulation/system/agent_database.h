@@ -11,6 +11,7 @@
 
 #include "participant-agent/server/state/database.h"
 #include "tests/simulation/system/agent_life.h"
+#include "tests/simulation/system/name_lookup.h"
 #include "tests/simulation/system/sim_database.h"
 #include "tests/simulation/system/sim_node.h"
 
@@ -98,6 +99,7 @@ class AgentDatabase final : public agent::Database {
   World& world_;
   AgentLife& agent_;
   SimDatabase& database_;
+  const std::shared_ptr<NameLookup> lookup_;  // Statements may outlive the agent.
   const uint64_t life_;
   bool fit_ = false;
   std::vector<std::unique_ptr<Slot>> sessions_;

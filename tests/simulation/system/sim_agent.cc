@@ -51,6 +51,8 @@ void SimAgent::Start(bool repin) {
   options.inquiry_age = std::chrono::milliseconds(700);
   options.finish_grace = std::chrono::milliseconds(500);
   options.resources.push_back({.name = resource()});
+  options.resources.back().database = "app";
+  if (database_.ties() && world_.promotes) options.resources.back().kind = "mariadb";
   options.voter_address = std::to_string(place_);
   auto journal = agent::Journal::OpenOn(
       std::make_unique<SimJournalStore>(journal_disk_, world_.timeline, *this), options.agent_id,

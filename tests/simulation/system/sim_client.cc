@@ -71,6 +71,10 @@ void SimClient::Observe(const SimNode&, const coordinator::BeginCall& call,
   world_.checker.Of(begun->gtrid).OnBegun(begun->gtrid, call.mode);
   for (const coordinator::BegunBranch& branch : begun->branches) {
     if (!branch.gid) continue;
+    for (auto& agent : agents_) {
+      if (agent->resource() != branch.gid->bqual.resource || !branch.local_name) continue;
+      agent->database().names().Registered(*branch.gid, *branch.local_name);
+    }
     world_.checker.Of(*branch.gid).OnRegistered(*branch.gid, {});
     if (!branch.app_held) world_.checker.Of(*branch.gid).OnHeld(*branch.gid, branch.holder);
   }
@@ -150,12 +154,34 @@ void SimClient::Plan() {
     now_.key = shared ? "s" + std::to_string(timeline.now() / world_.habits.shared_for)
                       : "k" + std::to_string(place_) + "." + std::to_string(now_.number);
   }
+  if (world_.promotes && !now_.three_phase && now_.key.empty()) PlanPromotion();
+}
+
+// Begin registers the first member. A later one is enlisted, as a promoted or an ordinary branch.
+void SimClient::PlanPromotion() {
+  now_.named_at_begin = true;
+  for (Branch& branch : now_.branches) {
+    if (&branch != &now_.branches.front() && world_.timeline.Chance(500)) continue;
+    branch.promoted = branch.held = branch.writes = true;
+    branch.early = false;
+    branch.finishes = world_.timeline.Chance(world_.habits.app_finishes);
+  }
+}
+
+bool SimClient::BeginLocally(Branch& branch) {
+  if (!branch.promoted || branch.local) return true;
+  SimDatabase& database = branch.agent->database();
+  branch.local = database.Begin(/*writes=*/true, /*apps=*/true);
+  if (branch.local && database.ties()) branch.local_name = database.names().Begin(*branch.local);
+  return branch.local.has_value();
 }
 
 coordinator::AppHeldNews SimClient::NewsOf(const Branch& branch) const {
   return {
       .connection_id = "1",  // No server here tells its sessions apart by it.
-      .finisher = branch.finishes ? coordinator::Finisher::kApp : coordinator::Finisher::kAgent};
+      .finisher = branch.finishes ? coordinator::Finisher::kApp : coordinator::Finisher::kAgent,
+.promoted = branch.promoted,
+.local_name = branch.local_name};
 }
 
 bool SimClient::UseSpare() {
@@ -181,10 +207,12 @@ void SimClient::GiveBack(const Gtrid& gtrid) {
 
 void SimClient::Begin() {
   if (UseSpare()) return;
+  if (!BeginLocally(now_.branches.front())) return Over(false);
   coordinator::BeginCall call{.client_key = now_.key};
   if (now_.three_phase) call.mode = Mode::kQuorum;
   if (now_.named_at_begin) {
     for (const Branch& branch : now_.branches) {
+      if (now_.branches.front().promoted && !call.branches.empty()) break;
       coordinator::BranchAsked asked{.resource = branch.agent->resource()};
       if (branch.held) asked.app_held = NewsOf(branch);
       call.branches.push_back(std::move(asked));
@@ -370,7 +398,10 @@ void SimClient::Rollback() {
 }
 
 void SimClient::Over(bool committed) {
-  for (Branch& branch : now_.branches) LeaveSession(branch);
+  for (Branch& branch : now_.branches) {
+    LeaveSession(branch);
+    if (branch.local) CloseSoon(branch.agent->database(), *branch.local);
+  }
   if (calm_ && !committed) {
     // Begun by nobody's fault in vain: an agent had not heard of the leader yet, say.
     if (now_.redone++ > 20) return world_.checker.Wrong("AC4: nothing can be committed any more");

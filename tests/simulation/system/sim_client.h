@@ -43,6 +43,9 @@ class SimClient {
     bool finishes = false;                        // By itself, once it is told.
     std::optional<SimDatabase::Session> session;  // Of a held one, unless it is lost sight of.
     bool unseen = false;  // It never learned whether this is prepared, and commits all the same.
+    bool promoted = false;
+    std::optional<SimDatabase::Session> local;  // Of a promoted one, until it is registered.
+    std::string local_name;
     std::optional<Gid> gid;
     uint64_t holder = 0;  // Of a gid of Begin.
     std::optional<coordinator::Ticket> ticket;
@@ -71,6 +74,9 @@ class SimClient {
 
   void Next();
   void Plan();
+  void PlanPromotion();
+  // False if the database is away.
+  bool BeginLocally(Branch& branch);
   void Begin();
   void Begun(const coordinator::BeginAnswer& begun);
   // Instead of Begin. False: there is none that fits.

@@ -17,6 +17,11 @@ void SimClient::Open(size_t i) {
   LeaveSession(branch);
   const bool again = branch.held && branch.gid && branch.attempts > 1;
   if (branch.held && branch.gid && !again) return Held(i);  // Registered by Begin.
+  if (again) {  // The work is repeated in an ordinary branch.
+    branch.promoted = false;
+    branch.local_name.clear();
+  }
+  if (!BeginLocally(branch)) return Rollback();
   SimAgent::OpenCall call{.gtrid = now_.gtrid, .writes = branch.writes, .prepares = branch.early};
   if (branch.held) {
     call.app_held = NewsOf(branch);
@@ -66,7 +71,8 @@ Micros SimClient::Think() { return world_.timeline.Between(100, world_.habits.th
 void SimClient::Held(size_t i) {
   Later(Think(), [this, i] {
     SimDatabase& database = now_.branches[i].agent->database();
-    const auto session = database.Begin(true, /*apps=*/true);
+    auto session = std::exchange(now_.branches[i].local, std::nullopt);
+    if (!session) session = database.Begin(true, /*apps=*/true);
     if (!session) return Rollback();
     Later(Think(), [this, i, &database, session = *session] {
       Timeline& timeline = world_.timeline;

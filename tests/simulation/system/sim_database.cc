@@ -85,6 +85,7 @@ agent::PrepareAnswered SimDatabase::Prepare(Session session, const Gid& gid) {
   }
   answer.evidence = "xid:" + std::to_string(next_++);
   prepared_.emplace(gid, answer.evidence);
+  names_.Prepared(session, gid);
   timeline_.Trace([&] { return name_ + ": prepared " + Short(gid); });
   checker_.Of(gid).OnPrepared(gid);
   return answer;
@@ -150,6 +151,7 @@ void SimDatabase::End(const Gid& gid, bool commit) {
   xids_[prepared_.at(gid)] = commit;
   prepared_.erase(gid);
   tied_.erase(gid);
+  names_.Ended(gid, commit);
   timeline_.Trace([&] { return name_ + (commit ? ": commits " : ": rolls back ") + Short(gid); });
   checker_.Of(gid).OnEnded(gid, commit);
 }

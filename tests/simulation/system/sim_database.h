@@ -12,6 +12,7 @@
 #include "base/types/inspection.h"
 #include "participant-agent/core/branch.h"
 #include "participant-agent/core/recovery_scan.h"
+#include "tests/simulation/system/sim_names.h"
 #include "tests/simulation/system/system_checker.h"
 #include "tests/simulation/system/timeline.h"
 
@@ -40,6 +41,7 @@ class SimDatabase {
   history::Stamp stamp() const { return {.run = run_ == 0 ? "" : std::to_string(run_)}; }
   history::Report CheckHistory(const history::Query& query);
   size_t marks() const { return marks_.size(); }
+  SimNames& names() { return names_; }
   void Crash();
   void Start() { up_ = true; }
   // Checkpoints, locks, a slow disk: what agents ask of it takes so much longer.
@@ -88,6 +90,7 @@ class SimDatabase {
   const bool ties_;
   Timeline& timeline_;
   SystemChecker& checker_;
+  SimNames names_{timeline_};
   bool up_ = true;
   bool forgets_ = false;
   uint64_t run_ = 0;

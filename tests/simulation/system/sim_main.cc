@@ -3,6 +3,7 @@
 // exactly: --seeds N..N --trace prints every step. From seed 1000000000 on there are several
 // groups, from 1500000000 on one-phase commits, from 1600000000 on histories, from
 // 2000000000 on joins, from 3000000000 on absent branches, from 4000000000 on restores.
+// Add 50000000 to any of these for promoted transactions.
 #include <sys/wait.h>
 #include <unistd.h>
 

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "coordinator/server/driver/driver.h"
+#include "tests/simulation/system/name_lookup.h"
 #include "tests/simulation/system/network.h"
 #include "tests/simulation/system/sim_groups.h"
 #include "tests/simulation/system/system_checker.h"
@@ -68,6 +69,8 @@ struct World {
   // The newest one, and who was it before and may not know; 0: none.
   uint64_t leader = 0;
   uint64_t deposed = 0;
+  bool promotes = false;  // Applications begin locally where they can.
+  NamingBug naming_bug = NamingBug::kNone;
 
   // The same bytes for all its members, which this codec would not make twice.
   const std::string& FirstRecordOf(uint32_t group, coordinator::GroupStart start) {

@@ -249,6 +249,11 @@ void SystemStory::StallDatabase() {
   databases_[timeline_.Draw(databases_.size())]->Stall(timeline_.Between(20 * kMilli, 2 * kSecond));
 }
 
+void SystemStory::BlockNames() {
+  SimDatabase& database = *databases_[timeline_.Draw(databases_.size())];
+  database.names().Block(timeline_.Between(100 * kMilli, 4 * kSecond));
+}
+
 void SystemStory::CrashDatabase() {
   ++met_.database_crashes;
   SimDatabase* database = databases_[timeline_.Draw(databases_.size())].get();

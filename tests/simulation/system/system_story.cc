@@ -63,6 +63,7 @@ SystemStory::SystemStory(uint64_t seed, Tracing tracing, const coordinator::Code
       ends_by_hand_(has_absences_ && seed % 3 == 2),
       lock_user_(world_, operator_, nodes_, seed) {
   SetLogLevel(LogLevel::kError);
+  world_.promotes = seed % (2 * kPromotionOffset) >= kPromotionOffset;
   Draw();
   Build();
 }
@@ -88,6 +89,9 @@ void SystemStory::Draw() {
   if (has_absences_) {
     faults_.insert(faults_.end(), {Fault{&SystemStory::CrashAgent}, &SystemStory::FreezeAgent,
                                    &SystemStory::CrashNode});
+  }
+  if (world_.promotes) {
+    faults_.insert(faults_.end(), {Fault{&SystemStory::BlockNames}, &SystemStory::CrashAgent});
   }
   if (faults_.empty()) faults_.push_back(&SystemStory::CutNetwork);
   between_faults_ = timeline_.Between(100 * kMilli, 1200 * kMilli);
@@ -186,7 +190,7 @@ void SystemStory::Build() {
   const size_t databases = has_restores_ ? 2 + timeline_.Draw(2) : 1 + timeline_.Draw(3);
   for (size_t i = 0; i < databases; ++i) {
     databases_.push_back(
-        std::make_unique<SimDatabase>("db" + std::to_string(i), Chance(350), timeline_, checker_));
+        std::make_unique<SimDatabase>("db" + std::to_string(i), Chance(world_.promotes ? 700 : 350), timeline_, checker_));
     if (has_histories_) databases_.back()->KeepHistory();
     if (has_absences_) databases_.back()->ForgetOutcomes(ends_by_hand_ ? 200 : 0);
     if (has_restores_ && databases_.back()->ties()) databases_.back()->ForgetOutcomes(0);
@@ -384,6 +388,7 @@ SystemStory::Met& SystemStory::Met::operator+=(const Met& other) {
   one_phase_proved += other.one_phase_proved;
   join_replays += other.join_replays;
   marked += other.marked;
+  promoted += other.promoted;
   withdrawals += other.withdrawals;
   restores += other.restores;
   survivor_restores += other.survivor_restores;
@@ -416,7 +421,10 @@ SystemStory::Met SystemStory::met() const {
     met.installed += node->installed();
     met.refused_starts += node->refused_starts();
   }
-  for (const auto& database : databases_) met.marked += database->marks();
+  for (const auto& database : databases_) {
+    met.marked += database->marks();
+    met.promoted += database->names().committed();
+  }
   return met;
 }
 

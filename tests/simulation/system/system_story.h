@@ -42,12 +42,16 @@ class SystemStory {
   // From this seed on, instead, the only group is destroyed and restored once or twice. Odd seeds
   // also lose evidence. In even seeds with one restore, every transaction must be resolved.
   static constexpr uint64_t kWithRestores = 4'000'000'000;
+  // From this offset on, within each of those ranges, applications promote local transactions.
+  static constexpr uint64_t kPromotionOffset = 50'000'000;
 
   // `codec`: the real one, or null.
   explicit SystemStory(uint64_t seed, Tracing tracing = Tracing::kNone,
                        const coordinator::Codec* codec = nullptr);
   ~SystemStory();  // Not inline: it takes seconds to compile.
 
+  // Call it before Run.
+  void SeedBug(NamingBug bug) { world_.naming_bug = bug; }
   // Empty, or what went wrong first.
   std::string Run();
   // The last steps, oldest first.
@@ -77,6 +81,7 @@ class SystemStory {
     size_t one_phase_proved = 0;
     size_t withdrawals = 0;
     size_t marked = 0;
+    size_t promoted = 0;  // Branches that were committed under a local name.
     size_t restores = 0;
     size_t survivor_restores = 0;
     size_t resolved_commits = 0;
@@ -126,6 +131,7 @@ class SystemStory {
   void CrashAgent(SimAgent& agent);
   void CrashDatabase();
   void StallDatabase();
+  void BlockNames();
   // Just when it has voted, and back at once, while the others are still at it.
   void CrashVoter(uint64_t id);
   void AskBarrier();

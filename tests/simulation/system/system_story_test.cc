@@ -116,6 +116,17 @@ TEST(SystemStoryTest, ResolvingAfterARestoreTearsNothing) {
   EXPECT_GT(met.refused_resolves, 0u);
 }
 
+TEST(SystemStoryTest, PromotedBranchesEndAsDecided) {
+  constexpr uint64_t kStories = 16 / kDivisor;
+  SystemStory::Met met;
+  for (uint64_t seed = 1; seed <= kStories; ++seed) {
+    SystemStory story(SystemStory::kPromotionOffset + seed);
+    EXPECT_EQ(story.Run(), "") << "seed " << SystemStory::kPromotionOffset + seed;
+    met += story.met();
+  }
+  EXPECT_GT(met.promoted, kStories);
+}
+
 TEST(SystemStoryTest, ASeedIsOneStory) {
   for (uint64_t seed : {3, 14, 15}) {
     SystemStory one(seed, Tracing::kTail);

@@ -1,0 +1,56 @@
+// The local names of a simulated database's transactions, and its table assent_names.
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+
+#include "base/ids.h"
+#include "tests/simulation/system/timeline.h"
+
+namespace assent::simulation {
+
+class SimNames {
+ public:
+  explicit SimNames(const Timeline& timeline) : timeline_(timeline) {}
+
+  // Returns the name of the session's transaction.
+  std::string Begin(uint64_t session) {
+    const std::string digits = std::to_string(session);
+    return of_session_[session] = std::string(32 - digits.size(), '0') + digits;
+  }
+  // A repeated Begin registers one name under several gids.
+  void Registered(const Gid& gid, const std::string& name) { registered_[gid] = name; }
+  void Prepared(uint64_t session, const Gid& gid) {
+    if (of_session_.contains(session)) prepared_[gid] = of_session_.at(session);
+  }
+  void Ended(const Gid& gid, bool commit) { committed_ += prepared_.erase(gid) > 0 && commit; }
+
+  // Empty unless the branch is prepared under a local name.
+  std::string PreparedAs(const Gid& gid) const {
+    return prepared_.contains(gid) ? prepared_.at(gid) : "";
+  }
+  std::optional<Gid> PreparedUnderNameOf(const Gid& gid) const {
+    for (const auto& [other, name] : prepared_) {
+      if (registered_.contains(gid) && registered_.at(gid) == name) return other;
+    }
+    return std::nullopt;
+  }
+  size_t committed() const { return committed_; }
+
+  // As DDL on the table does.
+  void Block(Micros time) { blocked_until_ = std::max(blocked_until_, timeline_.now() + time); }
+  bool readable() const { return timeline_.now() >= blocked_until_; }
+
+ private:
+  const Timeline& timeline_;
+  std::map<uint64_t, std::string> of_session_;
+  std::map<Gid, std::string> registered_;
+  std::map<Gid, std::string> prepared_;
+  size_t committed_ = 0;
+  Micros blocked_until_ = 0;
+};
+
+}  // namespace assent::simulation
