@@ -56,7 +56,8 @@ TEST_P(LocalFirstTest, EachWayOfPromotionKeepsTheEarlierWork) {
       {"prepare", [](Transaction& one) { return one.Prepare().ok(); }},
       {"session", [&](Transaction& one) { return EnlistAndWrite(one, Second()).ok(); }},
       {"agent", [&](Transaction& one) {
-         return (Second() == Database::kPostgres ? InsertInPostgres : InsertInMariadb)(one, id_).ok();
+         return (Second() == Database::kPostgres ? InsertInPostgres : InsertInMariadb)(one, id_)
+             .ok();
        }}};
   for (const auto& [name, promote] : ways) {
     for (const bool commit : {true, false}) {

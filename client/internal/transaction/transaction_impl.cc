@@ -168,7 +168,8 @@ AppBranches TransactionImpl::held() {
 
 std::optional<WorkFailure> TransactionImpl::Prepare(const AppBranches& branches) {
   if (Forked()) return Harmless(ForkError());
-  if (WorkStatus promoted = Promote(); !promoted.ok()) return WorkFailure{.error = promoted.error()};
+  if (WorkStatus promoted = Promote(); !promoted.ok())
+    return WorkFailure{.error = promoted.error()};
   if (Status status = TakesWork(); !status.ok()) {
     return WorkFailure{.error = {.status = status, .doomed = status.code() == Code::kAborted}};
   }

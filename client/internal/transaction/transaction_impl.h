@@ -76,8 +76,12 @@ class TransactionImpl {
 
   const std::string& gtrid() const { return gtrid_; }
   const std::string& token() const { return token_; }
-  const std::string& traceparent() const { return local() ? local_phase_->traceparent() : traceparent_; }
-  Deadline deadline() const { return {coordinators_->clock(), local() ? local_phase_->deadline() : deadline_}; }
+  const std::string& traceparent() const {
+    return local() ? local_phase_->traceparent() : traceparent_;
+  }
+  Deadline deadline() const {
+    return {coordinators_->clock(), local() ? local_phase_->deadline() : deadline_};
+  }
   bool already_committed() const { return origin_ == Origin::kCommittedBefore; }
   bool joined() const { return origin_ == Origin::kJoined; }
   SessionThreads& threads() const { return coordinators_->session_threads(); }

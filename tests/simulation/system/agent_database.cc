@@ -23,7 +23,11 @@ Refusal Lost() {
 }  // namespace
 
 AgentDatabase::AgentDatabase(World& world, AgentLife& agent, SimDatabase& database)
-    : world_(world), agent_(agent), database_(database), lookup_(std::make_shared<NameLookup>(database, world.checker, world.naming_bug)), life_(agent.life()) {
+    : world_(world),
+      agent_(agent),
+      database_(database),
+      lookup_(std::make_shared<NameLookup>(database, world.checker, world.naming_bug)),
+      life_(agent.life()) {
   Watch();
 }
 

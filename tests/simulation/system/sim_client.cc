@@ -177,11 +177,10 @@ bool SimClient::BeginLocally(Branch& branch) {
 }
 
 coordinator::AppHeldNews SimClient::NewsOf(const Branch& branch) const {
-  return {
-      .connection_id = "1",  // No server here tells its sessions apart by it.
-      .finisher = branch.finishes ? coordinator::Finisher::kApp : coordinator::Finisher::kAgent,
-.promoted = branch.promoted,
-.local_name = branch.local_name};
+  return {.connection_id = "1",  // No server here tells its sessions apart by it.
+          .finisher = branch.finishes ? coordinator::Finisher::kApp : coordinator::Finisher::kAgent,
+          .promoted = branch.promoted,
+          .local_name = branch.local_name};
 }
 
 bool SimClient::UseSpare() {

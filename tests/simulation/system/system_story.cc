@@ -189,8 +189,8 @@ void SystemStory::Build() {
   }
   const size_t databases = has_restores_ ? 2 + timeline_.Draw(2) : 1 + timeline_.Draw(3);
   for (size_t i = 0; i < databases; ++i) {
-    databases_.push_back(
-        std::make_unique<SimDatabase>("db" + std::to_string(i), Chance(world_.promotes ? 700 : 350), timeline_, checker_));
+    databases_.push_back(std::make_unique<SimDatabase>(
+        "db" + std::to_string(i), Chance(world_.promotes ? 700 : 350), timeline_, checker_));
     if (has_histories_) databases_.back()->KeepHistory();
     if (has_absences_) databases_.back()->ForgetOutcomes(ends_by_hand_ ? 200 : 0);
     if (has_restores_ && databases_.back()->ties()) databases_.back()->ForgetOutcomes(0);

@@ -255,7 +255,8 @@ class Driver {
     }
     const auto own = command.value("own", std::set<std::string>());
     for (const Json& resource : command.value("own", Json::array())) {
-      if (!options.local_first) options.branches.push_back({resource, connections_.Session(resource)});
+      if (!options.local_first)
+        options.branches.push_back({resource, connections_.Session(resource)});
     }
     const auto body = [&](Transaction& transaction) {
       if (options.local_first) unused_ = own;
@@ -374,7 +375,8 @@ class Driver {
       value = lock_->token();
     } else if (op == "context") {
       const TransactionContext context = transaction_->context();
-      if (const auto failure = transaction_->failure()) throw std::runtime_error(failure->status.message());
+      if (const auto failure = transaction_->failure())
+        throw std::runtime_error(failure->status.message());
       value = context.ToString();
     } else if (op == "held") {
       value = lock_->held();
