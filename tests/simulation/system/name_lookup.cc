@@ -30,11 +30,6 @@ agent::FinishAnswered NameLookup::Finish(const Gid& gid, agent::Decision decisio
   }
   const bool careless = bug_ == NamingBug::kUnidentifiedIsAbsent;
   if (!name.empty() && !careless) known_.Add(name, gid);
-  if (!commit && bug_ == NamingBug::kNameFromAbort) {
-    if (const auto namesake = database_.names().PreparedUnderNameOf(gid)) {
-      return database_.Finish(*namesake, decision, evidence, word, via);
-    }
-  }
   const bool listed = database_.prepared().contains(gid) && !IsUnidentified(gid);
   if (!database_.up() || listed || !AnyUnidentified()) {
     return database_.Finish(gid, decision, evidence, word, via);

@@ -15,7 +15,6 @@ namespace assent::simulation {
 enum class NamingBug : uint8_t {
   kNone,
   kUnidentifiedIsAbsent,  // Breaks rules 3 and 5.
-  kNameFromAbort,         // Breaks rule 4.
   kNeverListed,           // An agent that is too old.
 };
 

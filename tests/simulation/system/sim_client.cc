@@ -71,10 +71,6 @@ void SimClient::Observe(const SimNode&, const coordinator::BeginCall& call,
   world_.checker.Of(begun->gtrid).OnBegun(begun->gtrid, call.mode);
   for (const coordinator::BegunBranch& branch : begun->branches) {
     if (!branch.gid) continue;
-    for (auto& agent : agents_) {
-      if (agent->resource() != branch.gid->bqual.resource || !branch.local_name) continue;
-      agent->database().names().Registered(*branch.gid, *branch.local_name);
-    }
     world_.checker.Of(*branch.gid).OnRegistered(*branch.gid, {});
     if (!branch.app_held) world_.checker.Of(*branch.gid).OnHeld(*branch.gid, branch.holder);
   }

@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <cstdint>
 #include <map>
-#include <optional>
 #include <string>
 
 #include "base/ids.h"
@@ -21,8 +20,6 @@ class SimNames {
     const std::string digits = std::to_string(session);
     return of_session_[session] = std::string(32 - digits.size(), '0') + digits;
   }
-  // A repeated Begin registers one name under several gids.
-  void Registered(const Gid& gid, const std::string& name) { registered_[gid] = name; }
   void Prepared(uint64_t session, const Gid& gid) {
     if (of_session_.contains(session)) prepared_[gid] = of_session_.at(session);
   }
@@ -31,12 +28,6 @@ class SimNames {
   // Empty unless the branch is prepared under a local name.
   std::string PreparedAs(const Gid& gid) const {
     return prepared_.contains(gid) ? prepared_.at(gid) : "";
-  }
-  std::optional<Gid> PreparedUnderNameOf(const Gid& gid) const {
-    for (const auto& [other, name] : prepared_) {
-      if (registered_.contains(gid) && registered_.at(gid) == name) return other;
-    }
-    return std::nullopt;
   }
   size_t committed() const { return committed_; }
 
@@ -47,7 +38,6 @@ class SimNames {
  private:
   const Timeline& timeline_;
   std::map<uint64_t, std::string> of_session_;
-  std::map<Gid, std::string> registered_;
   std::map<Gid, std::string> prepared_;
   size_t committed_ = 0;
   Micros blocked_until_ = 0;

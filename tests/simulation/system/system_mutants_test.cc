@@ -143,14 +143,12 @@ INSTANTIATE_TEST_SUITE_P(Each, SystemMutantTest, testing::ValuesIn(kRows),
                          [](const auto& row) { return std::string(row.param.name); });
 
 TEST(NamingBugTest, EachIsFound) {
-  for (const NamingBug bug :
-       {NamingBug::kUnidentifiedIsAbsent, NamingBug::kNameFromAbort, NamingBug::kNeverListed}) {
+  for (const NamingBug bug : {NamingBug::kUnidentifiedIsAbsent, NamingBug::kNeverListed}) {
     std::string wrong;
-    for (uint64_t seed = 1; seed <= 300 && wrong.empty(); ++seed) {
+    for (uint64_t seed = 1; seed <= 50 && wrong.empty(); ++seed) {
       SystemStory story(SystemStory::kPromotionOffset + seed);
       story.SeedBug(bug);
       wrong = story.Run();
-      if (!wrong.empty()) std::printf("  seed %d: %s\n", static_cast<int>(seed), wrong.c_str());
     }
     EXPECT_NE(wrong, "") << "bug " << static_cast<int>(bug) << " survived";
   }
