@@ -37,6 +37,8 @@ struct ClientOptions {
   // For Client::Agents: "ADDRESS" or "RESOURCE=ADDRESS". The coordinators name the agents of a
   // resource to which no entry applies.
   std::vector<std::string> agents = {};
+  // How long the promotion of a local transaction waits for a leader, with its locks held.
+  std::chrono::milliseconds promotion_timeout{2'000};
 
   // Reads ASSENT_COORDINATORS, ASSENT_AGENTS and ASSENT_TLS_*. INVALID_ARGUMENT names the variable.
   static Result<ClientOptions> FromEnvironment();

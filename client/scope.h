@@ -55,7 +55,7 @@ class Scope {
 
   // Promotes the scope if it is local. Use the result for its context and gtrid, named locks and
   // agent-held branches, but end the scope instead of it. It lives as long as the scope.
-  // If no leader answers within 2 s, the error is retryable.
+  // If no leader answers within ClientOptions::promotion_timeout, the error is retryable.
   WorkResult<Transaction*> Promote();
   bool promoted() const;
 

@@ -42,7 +42,8 @@ class ScopeFixture : public SystemTest {
   // Its coordinator does not exist.
   static client::Client Disconnected() {
     return client::Client::Connect(
-               {.endpoints = {"127.0.0.1:" + std::to_string(test_support::PickFreePort())}})
+               {.endpoints = {"127.0.0.1:" + std::to_string(test_support::PickFreePort())},
+                .promotion_timeout = std::chrono::milliseconds(100)})
         .value();
   }
   void NextId() {

@@ -29,7 +29,7 @@ void SystemTest::SetUp() { ASSERT_NE(house_, nullptr) << "the deployment did not
 
 client::Client SystemTest::Coordinators() {
   client::ClientOptions options = test_support::ToCoordinator(*house_);
-  options.begin_retry_for = kHangTimeout;
+  options.begin_retry_for = options.promotion_timeout = kHangTimeout;
   return client::Client::Connect(options).value();
 }
 

@@ -9,12 +9,6 @@
 #include "client/internal/transaction/transaction_impl.h"
 
 namespace assent::client::internal {
-namespace {
-
-// The member holds a connection and locks while the promotion waits for a leader.
-constexpr milliseconds kPromotionWait{2'000};
-
-}  // namespace
 
 bool BeginsLocally(const BeginOptions& options) {
   const bool one_session = options.branches.size() == 1 && options.branches.front().session;
@@ -116,7 +110,8 @@ WorkStatus LocalPhase::BeginGlobal(const std::vector<PlannedBranch>& others) {
   std::string traceparent = traceparent_;
   v1::BeginReply reply;
   const Status begun = coordinators_.promotions().Pass([&] {
-    return AskToBegin(coordinators_, std::move(request), kPromotionWait, &reply, &traceparent);
+    return AskToBegin(coordinators_, std::move(request), coordinators_.options().promotion_timeout,
+                      &reply, &traceparent);
   });
   if (!begun.ok()) return Fail(FailedToBegin(begun));
   transaction_.Adopt(&reply, std::move(traceparent));

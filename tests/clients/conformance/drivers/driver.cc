@@ -186,6 +186,7 @@ ClientOptions OptionsOf(const Json& command) {
     options.tls = {tls->at("ca_file"), tls->at("cert_file"), tls->at("key_file"), ""};
   }
   options.try_timeout = options.begin_retry_for = options.destructor_timeout = kPatience;
+  options.promotion_timeout = std::chrono::milliseconds(command.value("promote_ms", 60'000));
   return options;
 }
 
@@ -241,7 +242,8 @@ class Driver {
   }
 
   Json Transact(const Json& command) {
-    BeginOptions options{.client_key = command.value("key", ""),
+    BeginOptions options{.timeout = std::chrono::milliseconds(command.value("timeout_ms", 0)),
+                         .client_key = command.value("key", ""),
                          .traceparent = command.value("traceparent", ""),
                          .one_phase = command.value("one_phase", false),
                          .local_first = command.value("local_first", false)};
@@ -253,13 +255,13 @@ class Driver {
       options.isolation = TransactionIsolation::kSnapshot;
       options.branches.push_back({.resource = resource});
     }
-    const auto own = command.value("own", std::set<std::string>());
+    const bool lazily = options.local_first && !command.contains("key") &&
+                        options.isolation == TransactionIsolation::kNone;
     for (const Json& resource : command.value("own", Json::array())) {
-      if (!options.local_first)
-        options.branches.push_back({resource, connections_.Session(resource)});
+      if (!lazily) options.branches.push_back({resource, connections_.Session(resource)});
     }
     const auto body = [&](Transaction& transaction) {
-      if (options.local_first) unused_ = own;
+      if (lazily) unused_ = command.value("own", std::set<std::string>());
       Body(transaction, options.one_phase);
       return Ok();
     };
