@@ -35,7 +35,13 @@ function insertUnderSavepoint(sequelize) {
             return original(...args);
         const connection = (0, handle_js_1.deriveHandle)(handle, (operation) => { borrower.submit({ ...operation, keepOnError: true }); });
         const transaction = Object.create(options.transaction, { connection: { value: connection } });
-        return original(...args.slice(0, 3), { ...options, transaction, exception: false });
+        // The driver replies before the savepoint is released. Until then, a commit would find the INSERT running.
+        return Promise.resolve(original(...args.slice(0, 3), { ...options, transaction, exception: false }))
+            .finally(() => new Promise((resolve) => {
+            const succeed = () => { resolve(undefined); };
+            const start = (done) => { done(); succeed(); };
+            borrower.submit({ sql: 'findOrCreate', kind: 'protocol', start, succeed, fail: succeed });
+        }));
     });
 }
 function shareSequelize(sequelize) {

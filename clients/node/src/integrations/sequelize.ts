@@ -44,7 +44,13 @@ function insertUnderSavepoint(sequelize: Sequelize): void {
     if (!options?.exception || !options.transaction || !handle || !borrower) return original(...args);
     const connection = deriveHandle(handle, (operation) => { borrower.submit({...operation, keepOnError: true}); });
     const transaction: unknown = Object.create(options.transaction, {connection: {value: connection}});
-    return original(...args.slice(0, 3), {...options, transaction, exception: false});
+    // The driver replies before the savepoint is released. Until then, a commit would find the INSERT running.
+    return Promise.resolve(original(...args.slice(0, 3), {...options, transaction, exception: false}))
+      .finally(() => new Promise((resolve) => {
+        const succeed = (): void => { resolve(undefined); };
+        const start = (done: () => void): void => { done(); succeed(); };
+        borrower.submit({sql: 'findOrCreate', kind: 'protocol', start, succeed, fail: succeed});
+      }));
   });
 }
 

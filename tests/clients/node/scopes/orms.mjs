@@ -16,6 +16,12 @@ const withKnexHooks = (postgres) =>
 for (const resource of RESOURCES) {
   for (const create of [withDrizzle, withKnex, withKysely, withSequelize, withTypeorm]) contract(create, resource);
   for (const create of [withKnexHooks, withSequelize, withTypeorm]) hooks(create, resource);
+
+  test(`scope: Sequelize's findOrCreate may be the last statement in ${resource}`, async (t) => {
+    const {source, Item} = await open(t, withSequelize, resource);
+    await client.scope({[resource]: source}, (all) => Item.findOrCreate({where: {id: 1}, transaction: all[resource]}));
+    await assertKept(resource, [1]);
+  });
 }
 
 test("scope: TypeORM's subscribers write before the commit, and use the connection after it", async (t) => {
