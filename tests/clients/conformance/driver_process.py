@@ -127,6 +127,10 @@ class Driver:
     def join(self, caller: "Driver", own: Sequence[str] = (), **options: Any) -> None:
         self._expect("gtrid", "join", context=caller.context, own=own, **options)
 
+    def promote(self) -> None:
+        """Fetches the context of a local-first body, for `join`."""
+        self.context = self.call("context")
+
     def end(self) -> Reply:
         """Returns from the body."""
         return self.attempt("return", value="")

@@ -5,15 +5,14 @@ import os
 import re
 import signal
 from contextlib import AsyncExitStack, suppress
-from functools import partial
 from pathlib import Path
 from typing import Any, List, Optional, Sequence
 
 import aiomysql
 import assent
 import asyncpg
-from json_lines import (PATIENCE, Message, announce, batch, client_options, receive, run_options,
-                        send, send_error, whole_batch, with_decimal)
+from json_lines import (PATIENCE, Message, announce, batch, begins_locally, client_options,
+                        is_named, receive, run_options, send, send_error, whole_batch, with_decimal)
 
 
 class Driver:
@@ -22,6 +21,7 @@ class Driver:
     def __init__(self) -> None:
         self.opened = AsyncExitStack()
         self.closer: Any = None
+        self.late: List[str] = []  # The resources that their first query enlists.
         self.last_error: BaseException = RuntimeError("no command has failed")
 
     async def serve_all(self) -> None:
@@ -64,10 +64,22 @@ class Driver:
         self.opened.callback(self.own["bank_my"].close)
 
     async def do_transaction(self, own: List[str], **options: Any) -> None:
-        body = partial(self.body, named=not options.get("one_phase"))
+        late = own if begins_locally(options) else []
+        given = {name: self.own[name] for name in own if name not in late}
+
+        async def body(tx: assent.AsyncTransaction) -> None:
+            self.late = list(late)
+            try:
+                await self.body(tx, is_named(options))
+            finally:
+                self.late = []
+
         with suppress(assent.AlreadyCommitted):
-            await self.client.run(body, connections={name: self.own[name] for name in own},
-                                  **run_options(**options))
+            await self.client.run(body, connections=given, **run_options(**options))
+
+    async def do_context(self) -> str:
+        await self.tx.promote()
+        return self.tx.headers()[assent.HEADER]
 
     async def do_snapshot(self, resources: List[str]) -> None:
         async with self.client.snapshot(resources) as view:
@@ -120,6 +132,9 @@ class Driver:
         self.running = asyncio.gather(self.tx.execute(resource, sql), return_exceptions=True)
 
     async def do_query(self, resource: str, sql: str, parameters: Sequence[str] = ()) -> Any:
+        if resource in self.late:
+            await self.tx.enlist(resource, self.own[resource])
+            self.late.remove(resource)
         if resource == "bank_my":
             async with self.own[resource].cursor() as cursor:
                 await cursor.execute(sql, parameters or None)

@@ -7,14 +7,13 @@ import signal
 import sys
 from concurrent.futures import ThreadPoolExecutor, wait
 from contextlib import ExitStack, closing, suppress
-from functools import partial
 from pathlib import Path
 from typing import Any, List, Optional, Sequence
 
 import assent
 import pymysql
-from json_lines import (PATIENCE, Message, announce, batch, client_options, receive, run_options,
-                        send, send_error, whole_batch, with_decimal)
+from json_lines import (PATIENCE, Message, announce, batch, begins_locally, client_options,
+                        is_named, receive, run_options, send, send_error, whole_batch, with_decimal)
 
 
 class Driver:
@@ -24,6 +23,7 @@ class Driver:
         self.opened = ExitStack()
         self.thread = ThreadPoolExecutor(1)
         self.closer: Any = None
+        self.late: List[str] = []  # The resources that their first query enlists.
         self.last_error: BaseException = RuntimeError("no command has failed")
 
     def serve(self, op: str, **arguments: Any) -> None:
@@ -56,10 +56,21 @@ class Driver:
             self.opened.enter_context(closing(connection))
 
     def do_transaction(self, own: List[str], **options: Any) -> None:
-        body = partial(self.body, named=not options.get("one_phase"))
+        late = own if begins_locally(options) else []
+        given = {name: self.own[name] for name in own if name not in late}
+
+        def body(tx: assent.Transaction) -> None:
+            self.late = list(late)
+            try:
+                self.body(tx, is_named(options))
+            finally:
+                self.late = []
+
         with suppress(assent.AlreadyCommitted):
-            self.client.run(body, connections={name: self.own[name] for name in own},
-                            **run_options(**options))
+            self.client.run(body, connections=given, **run_options(**options))
+
+    def do_context(self) -> str:
+        return self.tx.headers()[assent.HEADER]
 
     def do_snapshot(self, resources: List[str]) -> None:
         with self.client.snapshot(resources) as view:
@@ -112,6 +123,9 @@ class Driver:
         self.thread.submit(self.tx.execute, resource, sql)
 
     def do_query(self, resource: str, sql: str, parameters: Sequence[str] = ()) -> Optional[str]:
+        if resource in self.late:
+            self.tx.enlist(resource, self.own[resource])
+            self.late.remove(resource)
         with self.own[resource].cursor() as cursor:
             cursor.execute(sql, parameters or None)
             row = cursor.fetchone() if cursor.description else None

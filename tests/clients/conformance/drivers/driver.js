@@ -13,7 +13,8 @@ const KINDS = {ABORTED: 'aborted', UNKNOWN_OUTCOME: 'unknown', ATOMICITY_VIOLATE
 
 const lines = createInterface({input: process.stdin})[Symbol.asyncIterator]();
 const outsideBodies = AsyncResource.bind((work) => work());
-let client, connections, cancellation, lastError, lock, task, view;
+let client, connections, cancellation, lastError, lock, pooled, task, view;
+let late = new Set();  // The resources that their first query enlists.
 
 const send = (reply) => console.log(JSON.stringify(reply, (_, value) => typeof value === 'bigint' ? Number(value) : value));
 const pick = (own) => Object.fromEntries(own.map((resource) => [resource, connections[resource]]));
@@ -35,8 +36,9 @@ async function body({gtrid = '', context = ''}) {
 }
 
 async function query({resource, sql, parameters}) {
-  // pg's pool.query() discards its connection after any error.
   const tx = currentTransaction();
+  if (tx && late.delete(resource)) await tx.enlist(resource, connections[resource]);
+  // pg's pool.query() discards its connection after any error.
   const result = await (tx && tx.connections[resource] || connections[resource]).query(sql, parameters);
   const rows = resource === 'bank_pg' ? result.rows : result[0];
   return rows && rows[0] ? String(Object.values(rows[0])[0]) : null;
@@ -50,12 +52,14 @@ async function disconnect() {
 }
 
 const commands = {
-  async connect({coordinators, agents, postgresql, mariadb, work_ms: executeForMs, tls, pool}) {
+  async connect({coordinators, agents, postgresql, mariadb, work_ms: executeForMs, promote_ms: promoteForMs, tls, pool}) {
     await disconnect();
     client = new Client({
-      ...coordinators.length > 0 && {coordinators, agents}, executeForMs, beginForMs: PATIENCE_MS, commitForMs: PATIENCE_MS,
+      ...coordinators.length > 0 && {coordinators, agents}, executeForMs, promoteForMs,
+      beginForMs: PATIENCE_MS, commitForMs: PATIENCE_MS,
       ...tls && {tls: {ca: readFileSync(tls.ca_file), cert: readFileSync(tls.cert_file), key: readFileSync(tls.key_file)}},
     });
+    pooled = pool;
     connections = pool ?
       {bank_pg: new pg.Pool({connectionString: postgresql, max: 1}),
         bank_my: mysql.createPool({...mariadb, connectionLimit: 1})} :
@@ -63,12 +67,21 @@ const commands = {
     for (const connection of Object.values(connections)) connection.on('error', () => {});  // The next query reports it.
     if (!pool) await connections.bank_pg.connect();
   },
-  async transaction({own, key, retry, serializable, one_phase: onePhase, protocol, traceparent}) {
+  async transaction({own, key, retry, serializable, one_phase: onePhase, local_first: localFirst, timeout_ms: timeoutMs,
+    protocol, traceparent}) {
     cancellation = new AbortController();
+    const enlistsLate = localFirst && !key && !serializable && !pooled;
     await client.transaction({
-      connections: pick(own), clientKey: key, attempts: retry ? 100 : 1, signal: cancellation.signal, onePhase, protocol,
-      traceparent, isolation: serializable ? 'serializable' : undefined,
-    }, (tx) => body(onePhase ? {} : tx));
+      connections: pick(enlistsLate ? [] : own), clientKey: key, attempts: retry ? 100 : 1, signal: cancellation.signal,
+      onePhase, protocol, localFirst, timeoutMs, traceparent, isolation: serializable ? 'serializable' : undefined,
+    }, (tx) => {
+      late = new Set(enlistsLate ? own : []);
+      return body(onePhase || localFirst ? {} : tx).finally(() => late.clear());
+    });
+  },
+  async context() {
+    await currentTransaction().promote();
+    return currentTransaction().context;
   },
   snapshot: ({resources}) => client.snapshot(resources, (opened) => body(view = opened)),
   async run_batch({statements, key, traceparent}) {

@@ -32,7 +32,8 @@ def send_error(error: BaseException) -> None:
 
 def client_options(command: Message) -> Message:
     patience = assent.Patience(one_try=PATIENCE, begin=PATIENCE, commit=PATIENCE,
-                               rollback=PATIENCE, work=command["work_ms"] / 1000)
+                               rollback=PATIENCE, work=command["work_ms"] / 1000,
+                               promote=command.get("promote_ms", 2000) / 1000)
     options = {"patience": patience, "tls": command.get("tls") and assent.Tls(**command["tls"])}
     if command["coordinators"]:
         options.update(coordinators=command["coordinators"], agents=command["agents"])
@@ -40,9 +41,18 @@ def client_options(command: Message) -> Message:
 
 
 def run_options(key: str = "", retry: bool = False, serializable: bool = False,
-                **options: Any) -> Message:
-    return {"client_key": key, "retry_for": PATIENCE if retry else 0,
+                timeout_ms: int = 0, **options: Any) -> Message:
+    return {"client_key": key, "retry_for": PATIENCE if retry else 0, "timeout": timeout_ms / 1000,
             "isolation": "serializable" if serializable else None, **options}
+
+
+def is_named(options: Message) -> bool:
+    return not (options.get("one_phase") or options.get("local_first"))
+
+
+def begins_locally(options: Message) -> bool:
+    return bool(options.get("local_first") and
+                not (options.get("key") or options.get("serializable")))
 
 
 def announce(tx: Any, named: bool) -> None:

@@ -56,6 +56,8 @@ func (d *driver) run(c command) (any, error) {
 		return nil, d.connect(c)
 	case "transaction":
 		return nil, d.transaction(c)
+	case "context":
+		return tx.Header()
 	case "snapshot":
 		return nil, d.client.Snapshot(ctx, c.Resources, d.privateBody)
 	case "run_batch":
@@ -123,6 +125,9 @@ func (d *driver) connect(c command) (err error) {
 	config := assent.Config{Coordinators: c.Coordinators, ResourceAgentLists: c.Agents,
 		Timeouts: assent.Timeouts{Attempt: patience, Begin: patience, Commit: patience, Rollback: patience,
 			Work: time.Duration(c.WorkMs) * time.Millisecond}}
+	if c.PromoteMs != 0 { // A promotion waits for this time, but at most for 2 s.
+		config.Timeouts.Begin = time.Duration(c.PromoteMs) * time.Millisecond
+	}
 	if c.TLS != nil {
 		if config.TLS, err = assent.LoadTLS(c.TLS["ca_file"], c.TLS["cert_file"], c.TLS["key_file"]); err != nil {
 			return err
@@ -175,14 +180,21 @@ func (d *driver) close(wait time.Duration) bool {
 
 func (d *driver) options(c command) []assent.Option {
 	options := []assent.Option{assent.Label(c.Label)}
+	local := c.LocalFirst && c.Key == "" && !c.Serializable
 	for _, resource := range c.Own {
-		options = append(options, assent.Using(d.own[resource].db))
+		// Using counts a single connection as used. Without it, the first statement enlists the connection.
+		if own := d.own[resource]; !local || own.conn == nil {
+			options = append(options, assent.Using(own.db))
+		}
 	}
 	if c.Key != "" {
 		options = append(options, assent.IdempotencyKey(c.Key))
 	}
 	if c.Serializable {
 		options = append(options, assent.Serializable())
+	}
+	if c.TimeoutMs != 0 {
+		options = append(options, assent.Timeout(time.Duration(c.TimeoutMs)*time.Millisecond))
 	}
 	if c.TraceParent != "" {
 		options = append(options, assent.TraceParent(c.TraceParent))
@@ -206,12 +218,12 @@ func (d *driver) transaction(c command) error {
 		retryFor = patience
 	}
 	err := d.client.Run(ctx, func(tx *assent.Tx) error {
-		if c.OnePhase {
+		if c.OnePhase || c.LocalFirst {
 			return d.privateBody(tx)
 		}
 		_, err := d.body(tx)
 		return err
-	}, append(d.options(c), assent.RetryFor(retryFor), assent.OnePhase(c.OnePhase))...)
+	}, append(d.options(c), assent.RetryFor(retryFor), assent.OnePhase(c.OnePhase), assent.LocalFirst(c.LocalFirst))...)
 	if errors.Is(err, assent.ErrAlreadyCommitted) {
 		return nil
 	}
@@ -226,7 +238,7 @@ func (d *driver) body(tx *assent.Tx) ([]byte, error) {
 	return d.serveBody(tx, reply{"gtrid": tx.GTRID(), "context": header})
 }
 
-// privateBody does not read the header, which would force two phases.
+// privateBody does not read the header, which would force two phases or a promotion.
 func (d *driver) privateBody(tx *assent.Tx) error {
 	_, err := d.serveBody(tx, reply{"gtrid": "", "context": ""})
 	return err

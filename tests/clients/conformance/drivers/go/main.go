@@ -27,6 +27,9 @@ type command struct {
 	Statements                                         []command
 	WorkMs                                             int64 `json:"work_ms"`
 	WaitMs                                             int64 `json:"wait_ms"`
+	PromoteMs                                          int64 `json:"promote_ms"`
+	TimeoutMs                                          int64 `json:"timeout_ms"`
+	LocalFirst                                         bool  `json:"local_first"`
 	OnePhase                                           bool  `json:"one_phase"`
 	TLS                                                map[string]string
 	MariaDB                                            struct {

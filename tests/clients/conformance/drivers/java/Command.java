@@ -3,6 +3,7 @@ import assent.Sql;
 import assent.TransactionOptions;
 import com.google.gson.annotations.SerializedName;
 import java.math.BigDecimal;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 
@@ -14,6 +15,7 @@ final class Command {
   String postgresql;
   Map<String, String> mariadb;
   @SerializedName("work_ms") long workMs;
+  @SerializedName("promote_ms") Long promoteMs;
   List<String> own = List.of();
   String key = "";
   String label = "";
@@ -37,6 +39,8 @@ final class Command {
   boolean pool;
   boolean serializable;
   @SerializedName("one_phase") boolean onePhase;
+  @SerializedName("local_first") boolean localFirst;
+  @SerializedName("timeout_ms") Long timeoutMs;
   String protocol = "2pc";
   String traceparent;
   String decimal;
@@ -56,6 +60,13 @@ final class Command {
           case "parallel" -> CommitProtocol.PARALLEL;
           default -> CommitProtocol.TWO_PHASE;
         });
+    if (timeoutMs != null) {
+      options = options.timeout(Duration.ofMillis(timeoutMs));
+    }
     return key.isEmpty() ? options : options.key(key);
+  }
+
+  boolean beginsLocally() {
+    return localFirst && key.isEmpty() && !serializable;
   }
 }

@@ -51,6 +51,8 @@ public final class Driver {
   private final BufferedReader input = new BufferedReader(new InputStreamReader(System.in, UTF_8));
   private final PrintStream output = new PrintStream(System.out, true, UTF_8);
   private final ExecutorService otherThread = Executors.newSingleThreadExecutor();
+  private Command lastConnect;
+  private boolean localFirst;
   private AssentClient client;
   private Databases databases;
   private Transaction tx;
@@ -114,7 +116,7 @@ public final class Driver {
 
   private Object perform(Command c) throws Exception {
     switch (c.op) {
-      case "connect" -> connect(c);
+      case "connect" -> connect(c, false);
       case "transaction" -> transaction(c);
       case "bad_parameter" -> tx.execute(c.resource, "SELECT ?::text", new Object());
       case "start" -> otherThread.submit(() -> tx.execute(c.resource, c.sql));
@@ -139,6 +141,7 @@ public final class Driver {
     return switch (c.op) {
       case "join" -> client.join(c.context, new JoinOptions(c.label, c.key, c.fingerprint),
           joined -> body(joined, c));
+      case "context" -> tx.context();
       case "snapshot" -> client.snapshot(c.resources, begun -> body(begun, c));
       case "run_batch" -> runBatch(c);
       case "close" -> close(c);
@@ -156,14 +159,19 @@ public final class Driver {
     };
   }
 
-  private void connect(Command c) {
+  private void connect(Command c, boolean local) {
+    lastConnect = c;
+    localFirst = local;
     if (client != null) {
       databases.close();
       client.close();
     }
     List<String> agents = new ArrayList<>(); // The client prefers later entries.
     c.agents.forEach((resource, all) -> all.forEach(one -> agents.add(0, resource + "=" + one)));
-    ClientOptions options = new ClientOptions();
+    ClientOptions options = new ClientOptions().localFirst(local);
+    if (c.promoteMs != null) {
+      options.promotionTimeout(Duration.ofMillis(c.promoteMs));
+    }
     if (!c.coordinators.isEmpty()) {
       options.coordinators(String.join(",", c.coordinators));
     }
@@ -180,6 +188,9 @@ public final class Driver {
   }
 
   private void transaction(Command c) throws Exception {
+    if (c.localFirst != localFirst) { // Only the client has this option.
+      connect(lastConnect, c.localFirst);
+    }
     if (jta && c.key.isEmpty() && !c.retry) {
       AssentTransactionManager manager =
           new AssentTransactionManager(client, c.options().onePhase(true));
@@ -243,8 +254,11 @@ public final class Driver {
 
   private String body(Transaction begun, Command c) throws Exception {
     tx = begun;
-    databases.enlist(c.own);
-    send(Map.of("gtrid", c.onePhase ? "" : tx.gtrid(), "context", c.onePhase ? "" : tx.context()));
+    if (!c.beginsLocally()) {
+      databases.enlist(c.own);
+    }
+    boolean named = !c.onePhase && !c.localFirst;
+    send(Map.of("gtrid", named ? tx.gtrid() : "", "context", named ? tx.context() : ""));
     while (true) {
       Command command = receive();
       switch (command.op) {
