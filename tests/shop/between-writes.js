@@ -4,6 +4,6 @@
 const {Sequelize} = require('node:module').createRequire(process.argv[1])('sequelize');
 
 Sequelize.afterInit((database) => database.addHook('beforeCreate', async ({orderKey}) => {
-  if (!orderKey.endsWith('between_writes')) return;
+  if (!orderKey?.endsWith('between_writes')) return;
   await fetch(`${process.env.STOCK_SERVICE}/between-writes`, {method: 'POST', body: JSON.stringify({orderKey})});
 }));

@@ -1,5 +1,5 @@
-"""Places orders in examples/shop under faults, and audits both databases. The seed fixes the orders
-and their faults, but not the interleaving. `./tests/run shop` does the set-up."""
+"""Places orders in examples/shop under faults, stops Assent, and audits both databases. The seed
+fixes the orders and their faults, but not the interleaving. `./tests/run shop` does the set-up."""
 import argparse
 import os
 import subprocess
@@ -13,6 +13,7 @@ from threading import Thread
 from cluster import HANG_TIMEOUT, Cluster, shared, wait_until
 from shop_books import Books, fill, settled
 from shop_customers import Customers
+from shop_outage import check_outage, stop_assent
 from shop_plan import HTTP_FAULTS, KILLS, ORDERS_MIN, Plan
 from shop_proxy import Proxy
 from shop_service import Service
@@ -72,11 +73,21 @@ def main() -> int:
         fill(cluster, plan)
         customers = Customers(proxy.services["orders"])
         with ThreadPoolExecutor(CLIENTS) as pool:
-            list(pool.map(customers.place, plan.orders))
+            list(pool.map(customers.place, plan.orders[:-1]))
         # While the services run, because stopping them would hide a leaked transaction.
         wait_until("nothing is open or prepared", lambda: settled(cluster, plan), 2 * HANG_TIMEOUT)
-    # An abandoned request may have been between two attempts.
-    wait_until("nothing stays prepared", lambda: settled(cluster, plan), 2 * HANG_TIMEOUT)
+        # An abandoned request may still be running, and could prepare after that.
+        proxy.services["orders"].kill_and_restart()
+        wait_until("nothing stays prepared", lambda: settled(cluster, plan), 2 * HANG_TIMEOUT)
+        customers.place(plan.orders[-1])  # The outage must find both services connected.
+        wait_until("the last order is applied", lambda: settled(cluster, plan), 2 * HANG_TIMEOUT)
+
+        stop_assent(cluster)
+        slowest = check_outage("running", proxy.services, plan)
+        for service in proxy.services.values():
+            service.kill_and_restart()
+        slowest = max(slowest, check_outage("restarted", proxy.services, plan))
+        assert settled(cluster, plan), "a refused order has left a transaction open"
 
     books, counts = Books(cluster, plan), count(plan, proxy, customers)
     problems = [*books.problems(), *proxy.errors,
@@ -84,7 +95,8 @@ def main() -> int:
     for problem in problems:
         print("error:", problem)
     print(f"shop: {'FAILED' if problems else 'ok'} seed={options.seed} orders={options.orders}",
-          f"stored={len(books.orders)}", *(f"{name}={number}" for name, number in counts.items()))
+          f"stored={len(books.orders)}", *(f"{name}={number}" for name, number in counts.items()),
+          f"slowest_order_in_outage={slowest:.1f}s")
     return 1 if problems else 0
 
 

@@ -36,8 +36,9 @@ def settled(cluster: Cluster, plan: Plan) -> bool:
     """Whether no transaction is open or prepared in either database."""
     writers = _query(cluster.connect_postgresql(),
                      "SELECT 1 FROM pg_stat_activity WHERE backend_xid IS NOT NULL")
-    unlocked = _query(cluster.connect_mariadb(), "SELECT * FROM products FOR UPDATE SKIP LOCKED")
-    return not writers and len(unlocked) == len(plan.stock) and cluster.nothing_is_prepared()
+    unlocked = _query(cluster.connect_mariadb(), "SELECT sku FROM products FOR UPDATE SKIP LOCKED")
+    return (not writers and {sku for sku, in unlocked} >= plan.stock.keys() and
+            cluster.nothing_is_prepared())
 
 
 class Books:

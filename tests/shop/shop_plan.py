@@ -40,7 +40,8 @@ class Order:
 
 
 class Plan:
-    """The product `scarce` and the customer `poor` run out during the run."""
+    """The product `scarce` and the customer `poor` run out during the run. The last order has no
+    fault, and is confirmed."""
 
     def __init__(self, count: int, seed: int) -> None:
         rng = random.Random(seed)
@@ -50,12 +51,13 @@ class Plan:
         self.balances = {**dict.fromkeys(names, count * 100_000), "poor": count * 100}
         self.prices = {sku: rng.randint(200, 900) for sku in self.stock}
         self.orders = []
-        for number, fault in enumerate(_faults(count, rng)):
+        for number, fault in enumerate(_faults(count - 1, rng)):
             # A refused order would not reach the point of these faults.
             refusable = fault not in KILLS and not fault.endswith("between_writes")
             sku = "scarce" if refusable and number % 7 == 0 else rng.choice(skus)
             name = "poor" if refusable and number % 8 == 1 else rng.choice(names)
             self.orders.append(Order(f"{number}-{fault}", name, sku, rng.randint(5, 15), fault))
+        self.orders.append(Order("last", names[0], skus[0], 5, "none"))
 
     def total(self, order: Order) -> int:
         return self.prices[order.sku] * order.quantity

@@ -7,17 +7,18 @@ from psycopg.conninfo import conninfo_to_dict
 _connection = conninfo_to_dict(os.environ["ORDERS_URL"])
 DATABASES = {
     "default": {
-        "ENGINE": "django.db.backends.postgresql",
+        "ENGINE": "assent.django.backends.postgresql",
         "NAME": _connection.pop("dbname"),
         "OPTIONS": _connection,
         "CONN_MAX_AGE": 600,
+        "ATOMIC_REQUESTS": True,
         "ASSENT_RESOURCE": os.environ.get("ORDERS_RESOURCE", "orders"),
     },
 }
 
 STOCK_SERVICE = os.environ.get("STOCK_SERVICE", "http://127.0.0.1:8001")
 
-# No assent.django.Middleware: this service begins transactions, and joins none of its callers'.
+MIDDLEWARE = ["orders.errors.ErrorResponses", "assent.django.Middleware"]
 INSTALLED_APPS = ["orders"]
 ROOT_URLCONF = "orders.views"
 ALLOWED_HOSTS = ["127.0.0.1", "localhost"]

@@ -1,20 +1,22 @@
-"""POST /orders stores an order, reserves its goods and charges the customer in one transaction."""
-import logging
+"""Each request is one transaction. Only a new order involves the stock service, and therefore
+Assent's servers."""
 from typing import Any
 
-import assent
-import assent.django
-import requests
 from django import forms
 from django.db.models import F
 from django.http import HttpRequest, JsonResponse
+from django.shortcuts import get_object_or_404
 from django.urls import path
-from django.views.decorators.http import require_POST
+from django.views.decorators.http import require_GET, require_POST
 
 from . import stock
+from .errors import Refusal
 from .models import Customer, Order
 
-logger = logging.getLogger(__name__)
+
+class CustomerForm(forms.Form):  # type: ignore[misc]
+    name = forms.SlugField(max_length=64)
+    balance = forms.IntegerField(min_value=0, max_value=10**12)
 
 
 class OrderForm(forms.Form):  # type: ignore[misc]
@@ -25,56 +27,50 @@ class OrderForm(forms.Form):  # type: ignore[misc]
     quantity = forms.IntegerField(min_value=1, max_value=1000)
 
 
-class InsufficientFunds(Exception):
-    pass
+def validate(form_class: type[forms.Form], request: HttpRequest, **extra: Any) -> dict[str, Any]:
+    # Gunicorn passes on the truncated body of a client that has disconnected.
+    if len(request.body) < int(request.headers.get("Content-Length") or 0):
+        raise Refusal(400, "the request is incomplete")
+    form = form_class({**request.POST.dict(), **extra})
+    if not form.is_valid():
+        raise Refusal(400, form.errors)
+    return dict(form.cleaned_data)
 
 
-def place(fields: dict[str, Any]) -> None:
-    """An exception rolls back the work of both services, so nothing needs compensation."""
-    order = Order.objects.create(**fields)
+def create_customer(request: HttpRequest) -> JsonResponse:
+    fields = validate(CustomerForm, request)
+    _, created = Customer.objects.get_or_create(name=fields["name"], defaults=fields)
+    if not created:
+        raise Refusal(409, "the customer exists")
+    return JsonResponse(fields, status=201)
+
+
+def show_customer(request: HttpRequest, name: str) -> JsonResponse:
+    customer = get_object_or_404(Customer, name=name)
+    return JsonResponse({"name": customer.name, "balance": customer.balance})
+
+
+def create_order(request: HttpRequest) -> JsonResponse:
+    fields = validate(OrderForm, request, key=request.headers.get("Idempotency-Key"))
+    # The unique index makes a duplicate wait until the first request has committed or rolled back.
+    order, created = Order.objects.get_or_create(key=fields["key"], defaults=fields)
+    if created:
+        reserve_and_charge(order)
+    elif any(getattr(order, name) != value for name, value in fields.items()):
+        raise Refusal(422, "the key belongs to a different order: send a new key")
+    return JsonResponse({"id": order.id, "total": order.total}, status=201)
+
+
+def reserve_and_charge(order: Order) -> None:
     order.reservation, order.total = stock.reserve(order.key, order.sku, order.quantity)
     order.save()
     payer = Customer.objects.filter(pk=order.customer_id, balance__gte=order.total)
     if not payer.update(balance=F("balance") - order.total):
-        raise InsufficientFunds
+        raise Refusal(402, "insufficient funds")  # The reservation needs no compensation.
 
 
-def create_order(request: HttpRequest) -> JsonResponse:
-    # Gunicorn passes on the truncated body of a client that has disconnected.
-    if len(request.body) < int(request.headers.get("Content-Length") or 0):
-        return error_response(400, "the request is incomplete")
-    form = OrderForm({**request.POST.dict(), "key": request.headers.get("Idempotency-Key")})
-    if not form.is_valid():
-        return error_response(400, form.errors)
-    fields = form.cleaned_data
-    try:
-        assent.django.run(lambda tx: place(fields), label="order", client_key=fields["key"])
-    except assent.AlreadyCommitted:
-        pass
-    except stock.OutOfStock:
-        return error_response(409, "out of stock")
-    except InsufficientFunds:
-        return error_response(402, "insufficient funds")
-    except assent.KeyInUse:
-        return error_response(503, "in progress: retry with the same key")
-    except (assent.Aborted, assent.OutcomeUnknown, requests.RequestException) as error:
-        # Thanks to client_key, a retry is safe even if the outcome is unknown.
-        logger.warning("order %s: %r", fields["key"], error)
-        return error_response(503, "unavailable: retry with the same key")
-    return confirmation(fields)
-
-
-def confirmation(fields: dict[str, Any]) -> JsonResponse:
-    order = Order.objects.filter(key=fields["key"]).first()
-    if order is None:  # After a crash, the commit can be decided before PostgreSQL has applied it.
-        return error_response(503, "committing: retry with the same key")
-    if any(getattr(order, name) != value for name, value in fields.items()):
-        return error_response(422, "the key belongs to a different order: send a new key")
-    return JsonResponse({"id": order.id, "total": order.total}, status=201)
-
-
-def error_response(status: int, error: object) -> JsonResponse:
-    return JsonResponse({"error": error}, status=status)
-
-
-urlpatterns = [path("orders", require_POST(create_order))]
+urlpatterns = [
+    path("customers", require_POST(create_customer)),
+    path("customers/<slug:name>", require_GET(show_customer)),
+    path("orders", require_POST(create_order)),
+]

@@ -1,4 +1,5 @@
 // The stock service. POST /reservations takes goods from stock inside the caller's transaction.
+// The product pages use one database, and need no coordinator or agent.
 'use strict';
 const {Client} = require('assent');
 const express = require('express');
@@ -8,9 +9,9 @@ const {STOCK_URL, STOCK_RESOURCE = 'stock', PORT = 8001} = process.env;
 if (!STOCK_URL) throw new Error('set STOCK_URL, such as mysql://app@127.0.0.1/stock');
 
 const client = new Client();  // Reads ASSENT_COORDINATORS and ASSENT_AGENTS.
-const database = client.attach(STOCK_RESOURCE, new Sequelize(STOCK_URL, {
+const database = new Sequelize(STOCK_URL, {
   define: {timestamps: false, underscored: true}, logging: false, pool: {max: 16},
-}));
+});
 
 const Product = database.define('product', {
   sku: {type: DataTypes.STRING(64), primaryKey: true},
@@ -23,19 +24,49 @@ const Reservation = database.define('reservation', {
   quantity: DataTypes.INTEGER,
 });
 
-async function reserve(request, response) {
-  const {orderKey, sku, quantity} = request.body ?? {};
-  if (typeof orderKey !== 'string' || typeof sku !== 'string' || !Number.isInteger(quantity) || quantity < 1) {
+const isName = (value) => typeof value === 'string' && /^[\w-]{1,64}$/.test(value);
+const isCount = (value) => Number.isInteger(value) && value > 0 && value < 2 ** 31;
+
+// Runs work(transaction) in a scope. With a context among the options, it joins the caller's transaction.
+function inScope(work, options) {
+  return client.scope({[STOCK_RESOURCE]: database}, (transactions) => work(transactions[STOCK_RESOURCE]), options);
+}
+
+async function addProduct({body}, response) {
+  const {sku, price, available} = body ?? {};
+  if (!isName(sku) || !isCount(price) || !isCount(available)) {
+    response.status(400).json({code: 'INVALID', message: 'send sku, and positive integers as price and available'});
+    return;
+  }
+  const [product, created] = await inScope(
+    (transaction) => Product.findOrCreate({where: {sku}, defaults: {price, available}, transaction}));
+  if (created) response.status(201).json(product);
+  else response.status(409).json({code: 'EXISTS'});
+}
+
+async function showProduct({params}, response) {
+  const product = await Product.findByPk(params.sku);
+  if (product) response.json(product);
+  else response.status(404).json({code: 'NOT_FOUND'});
+}
+
+async function reserve({body, headers}, response) {
+  const {orderKey, sku, quantity} = body ?? {};
+  if (!isName(orderKey) || !isName(sku) || !isCount(quantity)) {
     response.status(400).json({code: 'INVALID', message: 'send orderKey, sku and a positive integer quantity'});
     return;
   }
-  // Ordinary Sequelize code. Inside a join, this local transaction becomes a savepoint.
-  const reserved = await database.transaction(async (transaction) => {
+  // A retry with the same key skips the function, and gets the first result.
+  const reserved = await inScope(async (transaction) => {
     const product = await Product.findByPk(sku, {transaction, lock: true});
     if (!product || product.available < quantity) return null;
     await product.decrement({available: quantity}, {transaction});
     const {id} = await Reservation.create({orderKey, sku, quantity}, {transaction});
     return {id, total: product.price * quantity};
+  }, {
+    context: headers['assent-transaction'],
+    key: headers['idempotency-key'],
+    fingerprint: JSON.stringify([orderKey, sku, quantity]),
   });
   if (reserved) response.status(201).json(reserved);
   else response.status(409).json({code: 'OUT_OF_STOCK'});
@@ -43,7 +74,8 @@ async function reserve(request, response) {
 
 const app = express();
 app.use(express.json());
-app.use(client.middleware());  // Joins the transaction, and replays the response to a retry.
+app.post('/products', addProduct);
+app.get('/products/:sku', showProduct);
 app.post('/reservations', reserve);
 
 database.sync().then(() => {

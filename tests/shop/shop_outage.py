@@ -1,0 +1,94 @@
+"""The shop while all coordinators and agents are stopped."""
+import json
+import os
+import signal
+import time
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import closing, suppress
+from pathlib import Path
+from typing import Iterator, Optional
+from urllib.parse import urlencode
+
+from cluster import Cluster, wait_until
+from shop_plan import Answer, Order, Plan
+from shop_service import Service
+
+_ORDERS = 48  # At once: three times the order service's threads.
+
+
+def _descendants(pid: int) -> Iterator[int]:
+    for children in Path(f"/proc/{pid}/task").glob("*/children"):
+        with suppress(FileNotFoundError, ProcessLookupError):
+            for child in map(int, children.read_text("ascii").split()):
+                yield child
+                yield from _descendants(child)
+
+
+def _agents() -> Iterator[int]:
+    """The running agents that this process has started."""
+    for pid in _descendants(os.getpid()):
+        with suppress(FileNotFoundError, ProcessLookupError):
+            if Path(f"/proc/{pid}/exe").readlink().name == "assent-agent":
+                yield pid
+
+
+def stop_assent(cluster: Cluster) -> None:
+    agents = list(_agents())
+    assert len(agents) == len(cluster.agents.split(",")), f"found the agents {agents}"
+    assert cluster.kill_coordinators(), "found no coordinator"
+    for pid in agents:
+        os.kill(pid, signal.SIGKILL)
+    wait_until("the agents have exited", lambda: not list(_agents()))
+
+
+def _request(service: Service, path: str, body: Optional[str] = None,
+             headers: Optional[dict[str, str]] = None) -> Answer:
+    with closing(service.connect()) as connection:
+        connection.request("GET" if body is None else "POST", path, body, headers or {})
+        response = connection.getresponse()
+        content = response.read()
+    return Answer(response.status, content if response.status == 500 else json.loads(content))
+
+
+def _post_form(service: Service, path: str, key: str = "", **fields: object) -> Answer:
+    return _request(service, path, urlencode(fields), {
+        "Content-Type": "application/x-www-form-urlencoded", "Idempotency-Key": key})
+
+
+def _place(service: Service, key: str, like: Order) -> Answer:
+    return _post_form(service, "/orders", key,
+                      customer=like.customer, sku=like.sku, quantity=like.quantity)
+
+
+def _expect(what: str, answer: Answer, status: int, body: object) -> None:
+    assert answer == Answer(status, body), f"{what} without Assent: {answer}"
+
+
+def _check_pages(name: str, orders: Service, stock: Service, confirmed: Order) -> None:
+    customer, product = {"name": name, "balance": 7}, {"sku": name, "price": 5, "available": 3}
+    _expect("a new customer", _post_form(orders, "/customers", name=name, balance=7), 201, customer)
+    _expect("a customer's page", _request(orders, f"/customers/{name}"), 200, customer)
+    _expect("a new product", _request(stock, "/products", json.dumps(product),
+                                      {"Content-Type": "application/json"}), 201, product)
+    _expect("a product's page", _request(stock, f"/products/{name}"), 200, product)
+    _expect("a repeated order", _place(orders, confirmed.key, confirmed),
+            201, confirmed.answers[0].body)
+
+
+def check_outage(name: str, services: dict[str, Service], plan: Plan) -> float:
+    """One-database pages work during and after a burst of orders, which all fail. These orders are
+    not in the plan, so the audit reports any trace of them. Returns the seconds of the slowest."""
+    orders, stock, confirmed = services["orders"], services["stock"], plan.orders[-1]
+
+    def refused(number: int) -> float:
+        start = time.monotonic()
+        _expect("an order", _place(orders, f"{name}-{number}", confirmed),
+                503, {"error": "unavailable: retry with the same key"})
+        return time.monotonic() - start
+
+    with ThreadPoolExecutor(_ORDERS) as pool:
+        seconds = pool.map(refused, range(_ORDERS))
+        _check_pages(f"{name}-during", orders, stock, confirmed)
+        slowest = max(seconds)
+    _check_pages(f"{name}-after", orders, stock, confirmed)
+    return slowest
