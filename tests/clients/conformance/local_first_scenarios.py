@@ -188,6 +188,20 @@ class FailedPromotion(_LocalFirst):
         self.assert_rows("cd", "c")
 
 
+class SilentCoordinator(_LocalFirst):
+    variants = (PG,)
+
+    def test_promotion_gives_up(self) -> None:
+        silent = self.enterContext(socket.create_server(("127.0.0.1", 0)))
+        self.app = self.driver(coordinators=[f"127.0.0.1:{silent.getsockname()[1]}"], promote_ms=50)
+        self.begin_with("a")
+        self.assertIn("error", self.promote_by("second database"))
+        self.assert_aborted(self.app.end())
+        self.begin_with("b")
+        self.app.finish()
+        self.assert_rows("b", "")
+
+
 class GlobalFromTheStart(_LocalFirst):
     variants = BOTH
 

@@ -1,11 +1,13 @@
 """Finding the right coordinator."""
+import functools
 import os
 import signal
+from string import ascii_lowercase
 from typing import Set
 
 from cluster import wait_until
-from deployments import deployment
-from driver_process import Driver
+from deployments import Deployment, deployment
+from driver_process import CLIENTS, Driver
 from scenario import BOTH, Scenario, insert
 
 _REPLICATED = {"nodes": 3, "election_timeout_ms": 1500}
@@ -21,17 +23,49 @@ def commit(app: Driver, row: str) -> None:
     assert "value" in reply, reply
 
 
+def freeze_leader(test: Scenario, servers: Deployment) -> None:
+    leader = servers.nodes[servers.leader()]
+    leader.send_signal(signal.SIGSTOP)
+    test.addCleanup(leader.send_signal, signal.SIGCONT)
+    os.waitpid(leader.pid, os.WUNTRACED)
+
+
 class FrozenLeader(Scenario):
     def test_begin_moves_to_the_next_leader(self) -> None:
         servers = deployment(**_REPLICATED)
         app = self.driver(servers)
         commit(app, "a")
-        leader = servers.nodes[servers.leader()]
-        leader.send_signal(signal.SIGSTOP)
-        self.addCleanup(leader.send_signal, signal.SIGCONT)
-        os.waitpid(leader.pid, os.WUNTRACED)
+        freeze_leader(self, servers)
         commit(app, "b")
         self.assert_kept("ab", "ab")
+
+
+class FrozenLeaderAtPromotion(Scenario):
+    runs_all_clients = True
+
+    def test_short_waits_find_the_next_leader(self) -> None:
+        """Each promotion gives up before its client can notice that the leader is silent."""
+        servers = deployment(**_REPLICATED)
+        apps = [self.driver(servers, client, promote_ms=500)
+                for client in CLIENTS if client.command[0]]
+
+        def commits(app: Driver, row: str) -> bool:
+            app.begin(BOTH, local_first=True)
+            for resource in BOTH:
+                app.attempt("query", resource=resource, sql=insert(row))
+            reply = app.end()
+            self.assertIn(reply.get("error"), (None, "aborted"), reply)
+            return "value" in reply
+
+        def commit_in_all(rows: str) -> None:
+            for app, row in zip(apps, rows):
+                wait_until(f"{app.process.args!r} commits", functools.partial(commits, app, row))
+
+        before, after = ascii_lowercase[:len(apps)], ascii_lowercase[-len(apps):]
+        commit_in_all(before)
+        freeze_leader(self, servers)
+        commit_in_all(after)
+        self.assert_kept(before + after, before + after)
 
 
 class UnreachableAdvertisedAddress(Scenario):
