@@ -17,6 +17,7 @@ from .._transport.io import finish
 from .._values import private
 from .._values.options import truncated
 from ..errors import Aborted
+from ._checks import check_with_middleware
 from ._config import databases, is_test_mode, uses_scopes
 from ._requests import (BackendBlocks, ReleasedBlocks, SavepointBlocks, TestModeBlocks, ViewBlocks,
                         fail)
@@ -57,7 +58,9 @@ class Middleware:
     def __init__(self, get_response: Callable[[Any], Any]) -> None:
         self._get_response = get_response
         self._exact = _has_last_process_view()
-        uses_scopes(databases(None).values())  # It reports wrong settings at startup.
+        wrappers = databases(None).values()
+        uses_scopes(wrappers)  # It reports wrong settings at startup.
+        check_with_middleware(wrappers)
 
     def fails(self, status: int) -> bool:
         return http.is_error(status)

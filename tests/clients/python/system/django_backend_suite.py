@@ -15,6 +15,8 @@ import django_setup
 from cluster import HANG_TIMEOUT, wait_until
 from connect import PATIENCE
 from django.core.exceptions import ImproperlyConfigured
+from django.core.handlers.asgi import ASGIHandler
+from django.core.handlers.wsgi import WSGIHandler
 from django.db import (DatabaseError, IntegrityError, InterfaceError, OperationalError, connections,
                        transaction)
 from django.db.utils import load_backend
@@ -268,6 +270,21 @@ class WithoutServers(BackendTest):
                 self.assertEqual(post(work), 500)
         work.assert_not_called()
 
+    def test_undecided_database_is_refused_at_start(self) -> None:
+        default, stock = (connections[alias].settings_dict for alias in ALIASES)
+        stock["ASSENT_OUTSIDE_REQUESTS"] = True
+        self.assertRaisesRegex(ImproperlyConfigured, "'stock' has both", WSGIHandler)
+        stock.update(ASSENT_OUTSIDE_REQUESTS=False, ATOMIC_REQUESTS=False)
+        for server in (WSGIHandler, ASGIHandler):
+            self.assertRaisesRegex(ImproperlyConfigured, "ATOMIC_REQUESTS on 'stock' too", server)
+        with configured("default", ENGINE="django.db.backends.postgresql"), \
+                configured("stock", ENGINE="django.db.backends.mysql") as released:
+            WSGIHandler()
+            released.settings_dict["ASSENT_OUTSIDE_REQUESTS"] = True
+            self.assertRaisesRegex(ImproperlyConfigured, "Django's ENGINE", WSGIHandler)
+        default["ATOMIC_REQUESTS"] = False
+        self.assertEqual(post(list), 201)
+
     def test_wrong_use_is_refused(self) -> None:
         with self.assertRaisesRegex(assent.InvalidArgument, "TEST_MODE"), transaction.atomic():
             assent.django.atomic(add)("a")
@@ -370,7 +387,8 @@ class Promoted(BackendTest):
             assent.django.atomic(add)("a")
             raise ZeroDivisionError
 
-        connections["stock"].settings_dict["ATOMIC_REQUESTS"] = False
+        connections["stock"].settings_dict.update(ATOMIC_REQUESTS=False,
+                                                  ASSENT_OUTSIDE_REQUESTS=True)
         self.assertEqual([post(work), post(lambda: assent.django.atomic(add)("b"))], [500, 201])
         self.assert_kept("b", "alone b")
 

@@ -6,6 +6,20 @@ from pathlib import Path
 from cluster import shared
 
 HERE = Path(__file__).parent
+WITHOUT_MIDDLEWARE = """
+import django_setup
+from django.db import connections
+from django.test import Client
+
+urlpatterns = []
+databases = {alias: django_setup.database(vendor, "assent.django.backends", ATOMIC_REQUESTS=True)
+             for alias, vendor in (("default", "postgresql"), ("stock", "mysql"))}
+django_setup.configure(__name__, DATABASES=databases)
+connections["default"]  # A model without db_table would load the backend.
+for outside in (True, False):
+    databases["stock"]["ASSENT_OUTSIDE_REQUESTS"] = outside
+    print(Client().get("/").status_code)
+"""
 
 
 def run(*arguments: str, **variables: str) -> None:
@@ -21,6 +35,13 @@ def test_backends() -> None:
 
 def test_backends_on_the_other_drivers() -> None:
     run("django_other_drivers.py", ASSENT_TEST_DJANGO_SUITE="django_backend_suite.py")
+
+
+def test_atomic_requests_without_the_middleware_are_refused() -> None:
+    ran = subprocess.run([sys.executable, "-c", WITHOUT_MIDDLEWARE], text=True, timeout=600,
+                         cwd=HERE, capture_output=True, env=shared().child_environment())
+    assert ran.stdout == "404\n", ran.stderr
+    assert "add 'assent.django.Middleware' to MIDDLEWARE" in ran.stderr
 
 
 def test_test_mode() -> None:
