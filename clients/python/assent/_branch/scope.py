@@ -54,7 +54,8 @@ def units() -> Tuple[Scope, ...]:
 
 
 def current() -> Optional[Scope]:
-    return next(iter(units()), None)
+    found = units()
+    return found[0] if found else None
 
 
 def enter(unit: Scope) -> None:

@@ -3,7 +3,7 @@ import os
 import re
 from abc import ABC, abstractmethod
 from contextlib import asynccontextmanager, suppress
-from typing import Any, AsyncIterator, Callable, NamedTuple, Optional
+from typing import Any, AsyncIterator, Callable, List, NamedTuple, Optional
 
 from .._transport.io import Io
 from ..errors import InvalidArgument
@@ -25,6 +25,12 @@ def xa_id(local_name: str, resource: str) -> str:
         raise InvalidArgument(f"the resource is {resource!r}: pass its name in the agent's "
                               "configuration, of up to 32 lowercase letters, digits or '_'")
     return f"'{local_name}','{resource}',{_FORMAT_ID}"
+
+
+def xa_commit(xid: str, mariadb: bool) -> List[str]:
+    """The statements that commit a local transaction. MariaDB needs only one round trip."""
+    end, commit = f"XA END {xid}", f"XA COMMIT {xid} ONE PHASE"
+    return [f"BEGIN NOT ATOMIC {end}; {commit}; END"] if mariadb else [end, commit]
 
 
 class Ends(NamedTuple):

@@ -10,7 +10,8 @@ from sqlalchemy.engine.default import DefaultDialect
 
 from .._transaction import running
 from ..errors import InvalidArgument
-from .alchemy_member import KEY, membership_of
+from .alchemy_member import KEY, info_of, membership_of
+from .alchemy_solo import CLEAN
 
 if TYPE_CHECKING:
     from sqlalchemy.engine import Dialect as _Base
@@ -32,7 +33,7 @@ class ScopeDialect(_Base):  # type: ignore[misc]
     def do_rollback(self, pooled: Any) -> None:
         if membership := membership_of(pooled):
             membership.scope.on_rollback()
-        else:
+        elif not info_of(pooled).pop(CLEAN, False):
             super().do_rollback(pooled)
 
     def do_rollback_to_savepoint(self, connection: Any, name: str) -> None:
@@ -128,6 +129,7 @@ def _on_reset(_connection: Any, record: Any, state: Any) -> None:
 
 
 def _on_checkin(_connection: Any, record: Any) -> None:
+    record.info.pop(CLEAN, None)
     membership = record.info.pop(KEY, None)
     if membership and not membership.reusable:
         membership.lose()

@@ -15,6 +15,7 @@ from .alchemy_errors import translating
 
 T = TypeVar("T")
 KEY = "assent.membership"  # In the `info` of a pooled connection.
+await_ = getattr(util, "await_", None) or util.await_only
 
 
 class Scope(Protocol):
@@ -35,6 +36,7 @@ class Pooled:
     def __init__(self, connection: Any) -> None:
         pooled = connection.connection
         self.dialect = connection.dialect
+        self.pool = connection.engine.pool
         self.dbapi = pooled.dbapi_connection
         self.driver = pooled.driver_connection
         self.info: Dict[str, Any] = pooled.info
@@ -48,6 +50,15 @@ class Pooled:
             cursor.execute(sql)
         finally:
             cursor.close()
+
+    def send_xa(self, sql: str) -> None:
+        """Avoids the cost of a cursor where the driver allows it."""
+        if self.dialect.driver == "aiomysql":
+            await_(self.driver.query(sql))
+        elif self.dialect.driver in ("mysqldb", "pymysql"):
+            self.driver.query(sql)
+        else:
+            self.send(sql)
 
 
 class Membership:
@@ -205,9 +216,15 @@ async def _release(member: Member) -> None:
     await member.lock.__aexit__(None, None, None)
 
 
-def membership_of(pooled: Any) -> Any:
-    """The Membership or Solo, if any. SQLAlchemy also passes a driver's connection to a dialect."""
+def info_of(pooled: Any) -> Dict[str, Any]:
+    """SQLAlchemy also passes a driver's connection to a dialect."""
     try:
-        return pooled.info.get(KEY) if hasattr(pooled, "dbapi_connection") else None
+        info: Dict[str, Any] = pooled.info if hasattr(pooled, "dbapi_connection") else {}
     except NotImplementedError:  # While the dialect inspects its first connection.
-        return None
+        return {}
+    return info
+
+
+def membership_of(pooled: Any) -> Any:
+    """The Membership or Solo, if any."""
+    return info_of(pooled).get(KEY)

@@ -17,11 +17,10 @@ from .._values.log import log
 from ..errors import Aborted, AtomicityViolated, InvalidArgument, OutcomeUnknown
 from ..outcome import BranchCause
 from .alchemy_errors import as_sqlalchemy_error, translating
-from .alchemy_member import Membership, Pooled
+from .alchemy_member import Membership, Pooled, await_
 from .alchemy_solo import Solo
 
 T = TypeVar("T")
-_await = getattr(util, "await_", None) or util.await_only
 
 
 def _check_fit(unit: Unit, bind: Any) -> None:
@@ -70,7 +69,7 @@ class OwnScope:
         return unit
 
     def wait(self, step: Coroutine[Any, Any, T]) -> T:
-        result: T = finish(step) if self._settings.blocks else _await(step)
+        result: T = finish(step) if self._settings.blocks else await_(step)
         return result
 
     def _begin(self) -> None:
@@ -165,6 +164,10 @@ class OwnScope:
         finally:
             self._settle()
 
+    def skip_reset(self) -> None:
+        if self._solo is not None:
+            self._solo.skip_reset()
+
     def on_rollback(self) -> None:
         if not self._ended:
             self._ended = True
@@ -218,7 +221,7 @@ class OuterScope:
             return finish(step)
         if self._loop is not None and private.running_loop() is None:
             return asyncio.run_coroutine_threadsafe(step, self._loop).result()
-        result: T = _await(step)
+        result: T = await_(step)
         return result
 
     def check_open(self) -> None:

@@ -135,6 +135,8 @@ def _after_commit(session: ScopeSession) -> None:
         session._assent_late_failure = True
         session.assent_scope.on_commit()
         session._assent_late_failure = False
+        if len(session.dispatch.after_commit) == 1:
+            session.assent_scope.skip_reset()
 
 
 def _on_end(session: ScopeSession, transaction: Any) -> None:

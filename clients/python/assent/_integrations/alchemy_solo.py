@@ -3,10 +3,11 @@ unit would cost them as much time as their statements."""
 from contextlib import suppress
 from typing import Callable
 
-from .._drivers.local import new_local_name, xa_id
+from .._drivers.local import new_local_name, xa_commit, xa_id
 from .._transaction.unit import Unit
 from .alchemy_member import KEY, Membership, Pooled, Scope
 
+CLEAN = "assent.clean"  # In the `info` of a connection that needs no ROLLBACK from its pool.
 _IDLE = 0  # PGTransactionStatusType
 
 
@@ -30,7 +31,7 @@ class Solo:
         if not (self._postgresql or self._xid):
             name = new_local_name()
             xid = xa_id(name, self._pooled.dialect.assent_resource)
-            self._pooled.send(f"XA START {xid}")
+            self._pooled.send_xa(f"XA START {xid}")
             self._local_name, self._xid = name, xid
         self._last_failed = True
         execute()
@@ -56,21 +57,27 @@ class Solo:
             self._pooled.dbapi.commit()
             return
         try:
-            self._pooled.send(f"XA END {self._xid}")
-            self._pooled.send(f"XA COMMIT {self._xid} ONE PHASE")
+            for sql in xa_commit(self._xid, self._pooled.dialect.is_mariadb):
+                self._pooled.send_xa(sql)
         except Exception:
             with suppress(Exception):  # The pool then discards the connection.
                 self.roll_back()
             raise
         del self._pooled.info[KEY]
 
+    def skip_reset(self) -> None:
+        """After commit(), if the Session returns the connection without calling the application.
+        This makes up for the round trip of XA START. A listener could begin a transaction."""
+        if self._xid and len(self._pooled.pool.dispatch.reset) == 1:
+            self._pooled.info[CLEAN] = True
+
     def roll_back(self) -> None:
         if self.lost:
             return
         if self._xid:
             with suppress(Exception):  # It fails in a deadlock victim.
-                self._pooled.send(f"XA END {self._xid}")
-            self._pooled.send(f"XA ROLLBACK {self._xid}")
+                self._pooled.send_xa(f"XA END {self._xid}")
+            self._pooled.send_xa(f"XA ROLLBACK {self._xid}")
         else:
             self._pooled.dbapi.rollback()
         del self._pooled.info[KEY]

@@ -5,12 +5,9 @@ from .._branch import scope, threads
 from .unit import Unit
 
 
-def _resolved(found: Optional[scope.Scope]) -> Optional[Unit]:
-    return None if found is None else cast(Unit, found.resolve())
-
-
 def unit() -> Optional[Unit]:
-    return _resolved(scope.current())
+    found = scope.units()
+    return cast(Unit, found[0].resolve()) if found else None
 
 
 def units() -> Tuple[Unit, ...]:
@@ -18,4 +15,5 @@ def units() -> Tuple[Unit, ...]:
 
 
 def starter() -> Optional[Unit]:
-    return _resolved(threads.starter())
+    found = threads.starter()
+    return None if found is None else cast(Unit, found.resolve())

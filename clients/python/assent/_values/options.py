@@ -32,7 +32,9 @@ def check_names(name: str, value: object) -> None:
 
 def truncated(text: str, bytes_max: int) -> str:
     """Printable text for a label or a message."""
-    printable = "".join(char if char.isprintable() else " " for char in text[:bytes_max])
+    printable = text[:bytes_max]
+    if not printable.isprintable():
+        printable = "".join(char if char.isprintable() else " " for char in printable)
     return printable.encode()[:bytes_max].decode(errors="ignore")
 
 

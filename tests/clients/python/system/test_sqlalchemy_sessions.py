@@ -102,6 +102,26 @@ class WithoutServers(SessionsTest):
             self.assertIn("begin", found[0])
             self.assertEqual(found[1], found[0], driver)
 
+    def test_pool_resets_mariadb_only_if_a_listener_has_run(self) -> None:
+        tap = self.enterContext(closing(Wiretap(self.cluster.mariadb["port"])))
+        engine = self.engine("pymysql", connect_args={"port": tap.port, "ssl_disabled": True})
+
+        def last_request(value: str, session: Any) -> str:
+            with session.begin():
+                session.add(Stock(v=value))
+            return tap.take().split()[-1]
+
+        cls = session_class(self.offline)
+        self.assertEqual(last_request("a", cls(engine)), "commit")
+        with closing(engine.raw_connection()) as later:
+            execute(later, insert("undone"))
+        self.assertEqual(tap.take(), "insert rollback")
+        hooks_of(hooked := cls(engine))
+        self.assertEqual(last_request("b", hooked), "rollback")
+        event.listen(engine, "reset", lambda raw, _record, _state: execute(raw, insert("undone")))
+        self.assertEqual(last_request("c", cls(engine)), "rollback")
+        self.assert_kept("", "a b c")
+
     def test_failed_promotion_keeps_nothing_even_if_caught(self) -> None:
         def body(session: Any) -> None:
             for first, second in ((Order, Stock), (Stock, Order)):
