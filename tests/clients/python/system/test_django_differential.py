@@ -14,6 +14,7 @@ from cluster import shared
 from entries import EntriesTest
 
 SEEDS = os.environ.get("ASSENT_TEST_SEEDS", "0,30").split(",")
+PLAIN = ("plain", "postgresql", "all,split,released,services")
 
 
 @functools.cache
@@ -28,7 +29,7 @@ class Differential(EntriesTest):
     maxDiff = None
 
     def compare(self, setup: str, vendors: str, kind: str) -> None:
-        expected = observe("plain", "postgresql", "all,split,released")
+        expected = observe(*PLAIN)
         found = observe(setup, vendors, kind)
         self.assertLessEqual({200, 402, 404, 500}, {one["status"] for one in found.values()})
         different = [name for name in found if found[name] != expected[name]]
@@ -43,6 +44,27 @@ class Differential(EntriesTest):
 
     def test_backend_with_the_tables_in_two_databases(self) -> None:
         self.compare("backend", "postgresql,mysql", "split")
+
+    def compare_services(self, vendors: str) -> None:
+        """A failed call, or a savepoint that is rolled back after a call, may abort the view."""
+        kept = aborted = 0
+        for name, found in observe("caller", vendors, "services").items():
+            expected = dict(observe(*PLAIN)[name])
+            if_aborted = expected.pop("if_aborted", None)
+            if found == expected or if_aborted is None:
+                self.assertEqual(found, expected, name)
+                kept += any(row.startswith("y") for row in found["rows"])
+            else:
+                self.assertEqual((found["status"], found["rows"]),
+                                 (if_aborted["status"], if_aborted["rows"]), (name, found))
+                aborted += 1
+        self.assertTrue(kept and aborted, (kept, aborted))
+
+    def test_backend_with_a_service_on_postgresql(self) -> None:
+        self.compare_services("mysql,postgresql")
+
+    def test_slow_backend_with_a_service_on_mariadb(self) -> None:
+        self.compare_services("postgresql,mysql")
 
     def test_test_mode(self) -> None:
         self.compare("test-mode", "postgresql", "all")
