@@ -171,6 +171,39 @@ class Registered(WithEngines):
                 self.assertEqual(self.exchange(endpoint, method), ([], response))
         self.assert_kept("a b", "")
 
+    def test_websocket_does_not_wait(self) -> None:
+        fastapi = require("fastapi")
+        sent: List[str] = []
+
+        async def send(message: Any) -> None:
+            sent.append(message["type"])
+
+        async def receive() -> Any:
+            return {"type": "websocket.connect"}
+
+        async def main() -> None:
+            async def block() -> AsyncIterator[None]:
+                async with client.transaction() as tx:
+                    await tx.execute("bank_pg", insert("a"))
+                    yield
+                    sent.append("commit")
+
+            async def endpoint(socket: fastapi.WebSocket,  # type: ignore
+                               _: None = fastapi.Depends(block)) -> None:
+                await socket.accept()
+                await socket.send_text("hello")
+                await socket.close()
+
+            app = fastapi.FastAPI()
+            app.add_api_websocket_route("/", endpoint)
+            async with async_client(self.cluster) as client:
+                await app({"type": "websocket", "path": "/", "query_string": b"", "headers": []},
+                          receive, send)
+
+        asyncio.run(main())
+        self.assertEqual(sent, ["websocket.accept", "websocket.send", "websocket.close", "commit"])
+        self.assert_kept("a", "")
+
     def test_unknown_starlette_is_reported(self) -> None:
         for module in (None, object()):
             with mock.patch.dict(sys.modules, {"starlette.middleware.exceptions": module}), \
