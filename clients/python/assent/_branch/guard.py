@@ -44,6 +44,7 @@ class Guard:
         self.borrowers: "weakref.WeakSet[object]" = weakref.WeakSet()  # See pools.py.
         # Receives the SQL of each call that does work, or "" if the call has none.
         self.observer: Callable[[str], None] = lambda _: None
+        self.writers: Optional[Set[Any]] = None  # The unit's, unless a framework tracks them.
         self.failure: Optional[Aborted] = None  # The first one that has not been undone.
         self.last_failure: Optional[Aborted] = None  # Even if it has been undone.
         self._fatal = False
@@ -51,6 +52,10 @@ class Guard:
         self._depth = 0  # Of nested BEGINs.
         self._discarded = False
         self._pid = os.getpid()
+
+    @property
+    def nested(self) -> bool:
+        return self._depth > 0
 
     def attach(self) -> None:
         if _active.setdefault(id(self.driver.connection), self) is not self:

@@ -9,7 +9,7 @@ from .._drivers.session_state import note_reset
 from .._transport.io import finish
 from .guard import Guard, guard_of
 from .patching import is_async, unguardable, wrap_method
-from .stragglers import refuse_late_work
+from .stragglers import note_statement, refuse_late_work
 
 Arguments = Tuple[Any, ...]
 Keywords = Dict[str, Any]
@@ -51,12 +51,20 @@ def _invoke(guard: Guard, sql: str, rewritable: bool, asynchronous: bool,
     return awaited()
 
 
+def _report(guard: Guard, sql: str, ends_nested: bool = False) -> None:
+    """Precedes each call that does work."""
+    guard.observer(sql)
+    # A nested transaction shows where a task's work ends, and prevents the commit until then.
+    if not (guard.nested or ends_nested):
+        note_statement(guard.writers, sql)
+
+
 def _statement(rewritable: bool, guard: Guard, original: Any, target: Any, args: Arguments,
                kwargs: Keywords) -> Any:
     query = args[0] if args else next((kwargs[k] for k in _SQL_KEYWORDS if k in kwargs), "")
 
     def call(replacement: Optional[str]) -> Any:
-        guard.observer(replacement or sql)
+        _report(guard, replacement or sql, ends_nested=bool(replacement))
         guard.driver.before_statement(target, sql)
         if replacement:
             return original(target, replacement)
@@ -124,7 +132,7 @@ class Hooks:
         def handler(guard: Guard, original: Any, target: Any, args: Arguments,
                     kwargs: Keywords) -> Any:
             def call(_: Optional[str]) -> Any:
-                guard.observer(sql_of(target))
+                _report(guard, sql_of(target))
                 return original(target, *args, **kwargs)
 
             return _invoke(guard, sql_of(target), False, is_async(original), call)
@@ -136,7 +144,7 @@ class Hooks:
         def handler(guard: Guard, original: Any, target: Any, args: Arguments,
                     kwargs: Keywords) -> Any:
             def call(_: Optional[str]) -> Any:
-                guard.observer("")
+                _report(guard, "")
                 return original(target, *args, **kwargs)
 
             return _invoke(guard, f"SELECT {args[0]}()" if args else "", False, False, call)

@@ -8,7 +8,7 @@ from abc import ABC, abstractmethod
 from contextlib import contextmanager
 from contextvars import ContextVar
 from types import FrameType
-from typing import Container, ContextManager, Iterator, List, Optional, Tuple
+from typing import Any, Container, ContextManager, Iterator, List, Optional, Set, Tuple
 
 from .._values import private
 from .guard import Guard
@@ -22,6 +22,7 @@ class Scope(ABC):
 
     def __init__(self) -> None:
         self.guards: List[Guard] = []
+        self.writers: Set[Any] = set()  # See stragglers.py.
         self.scoped = True
         self.stragglers: Optional[Container[object]] = None  # If set, only they belong to it.
         self.kept = False  # It has committed, or has finished as a join.

@@ -3,13 +3,14 @@ otherwise commit independently without any error."""
 import asyncio
 import threading
 from concurrent.futures import Future, ThreadPoolExecutor
-from typing import Any, Callable, Optional, Union
+from typing import Any, Callable, Optional, Tuple, Union
 from weakref import WeakKeyDictionary
 
 from . import scope
 from .patching import wrap_method
 
 Job = Union["asyncio.Task[Any]", "Future[None]"]
+Worker = Union[Job, threading.Thread]
 
 _started_by: "WeakKeyDictionary[threading.Thread, scope.Scope]" = WeakKeyDictionary()
 _local = threading.local()
@@ -33,20 +34,29 @@ def job() -> Optional[Job]:
     return caller if isinstance(caller, asyncio.Task) else getattr(_local, "job", None)
 
 
+def workers() -> Tuple[Worker, ...]:
+    """The running task, job or thread that a unit started, and those that have submitted it."""
+    running, thread = job(), threading.current_thread()
+    if running is not None:
+        return (running, *getattr(_local, "submitters", ()))
+    return (thread,) if thread in _started_by else ()
+
+
 def _submit(original: Any, executor: Any, function: Callable[..., Any], /, *args: Any,
             **kwargs: Any) -> Any:
     units = scope.units()
     if not units:
         return original(executor, function, *args, **kwargs)
+    submitters = workers()
 
     def run() -> Any:
         running: "Future[None]" = Future()
-        _local.job = running
+        _local.job, _local.submitters = running, submitters
         try:
             with scope.within(units):
                 return function(*args, **kwargs)
         finally:
-            _local.job = None
+            _local.job, _local.submitters = None, ()
             running.set_result(None)
 
     with scope.detached():  # A worker thread that starts here does not belong to the unit.

@@ -1,9 +1,10 @@
 """The statements that a unit runs through agents."""
 import uuid
 import weakref
-from typing import Dict, List, Optional, Protocol, Sequence
+from typing import Any, Dict, List, Optional, Protocol, Sequence, Set
 
 from .._branch.agent_branch import AgentBranch, Place, RowStream, Statement
+from .._branch.stragglers import note_statement
 from .._values.options import SessionOptions
 from .._values.results import Rows
 from ..errors import Aborted, InvalidArgument
@@ -18,6 +19,7 @@ class _Unit(Protocol):
     gtrid: str
     token: str
     deadline: float
+    writers: Set[Any]
 
     async def ensure_gtrid(self) -> None: ...
 
@@ -45,6 +47,7 @@ class AgentWork:
         await self._unit.ensure_gtrid()
         results = await self.branch(resource).run(statements, last)
         for statement, rows in zip(statements, results):
+            note_statement(self._unit.writers, statement.sql)
             if statement.expect is not None and rows.rowcount != statement.expect:
                 message = (f"{resource}: the statement changed or returned {rows.rowcount} rows, "
                            f"not {statement.expect}")
@@ -55,7 +58,9 @@ class AgentWork:
     async def stream(self, resource: str, statement: Statement,
                      more_results: Optional[List[Rows]]) -> RowStream:
         await self._unit.ensure_gtrid()
-        return await self.branch(resource).stream(statement, more_results)
+        rows = await self.branch(resource).stream(statement, more_results)
+        note_statement(self._unit.writers, statement.sql)
+        return rows
 
     async def open(self, resource: str, options: SessionOptions) -> None:
         options.check()

@@ -41,6 +41,7 @@ class PendingUnit(scope.Scope):
             if self._unit is None:
                 self._unit = LocalFirstCore(self._shared, BeginOptions(label=self._label))
                 self.pending, self.guards = False, self._unit.guards
+                self.writers = self._unit.writers
                 if self.outcome is None:
                     self._begin(self._unit)
                 else:

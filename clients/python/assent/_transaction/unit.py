@@ -10,7 +10,7 @@ from dataclasses import replace
 from typing import (Any, AsyncIterator, Callable, ClassVar, Dict, Iterator, List, Optional,
                     Protocol, Set)
 
-from .._branch import scope
+from .._branch import scope, stragglers
 from .._branch.member import Member
 from .._branch.own_branch import OwnBranch, State, each, prepare_all
 from .._branch.patching import restore_wrappers
@@ -245,6 +245,7 @@ class Unit(scope.Scope):
             own = self._new_branch(resource, driver)
             self.own.append(own)
             self.guards.append(own.guard)
+            own.guard.writers = None if driver.managed else self.writers
             await own.take()
         except InvalidArgument as error:
             raise InvalidArgument(f"{resource}: {error}") from error
@@ -458,8 +459,14 @@ class Unit(scope.Scope):
             raise failure
         if self.operations:
             message = "an operation was still running or was never awaited"
-            raise Aborted(message, abort=Abort(AbortCause.CLIENT_ROLLBACK, message=message,
-                                               branch_cause=BranchCause.STATEMENT_RUNNING))
+        elif self.writers and (writer := stragglers.unfinished(self.writers, self.owner)):
+            message = (f"a task or thread that has written was still running ({writer!r}): wait "
+                       "for it before the end of the block. Start a worker that outlives the block "
+                       "inside `with assent.detached():`")
+        else:
+            return
+        raise Aborted(message, abort=Abort(AbortCause.CLIENT_ROLLBACK, message=message,
+                                           branch_cause=BranchCause.STATEMENT_RUNNING))
 
     async def _finish_work(self) -> None:
         """Prepares the own connections. If anything has failed, aborts the unit and raises."""

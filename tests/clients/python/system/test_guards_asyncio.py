@@ -1,7 +1,7 @@
 """Guards on the connections of each asynchronous driver."""
 import asyncio
 import unittest
-from contextlib import suppress
+from contextlib import nullcontext, suppress
 from typing import Any
 
 import assent
@@ -53,23 +53,30 @@ class Shared:
             await self.execute(insert("owner"))
             self.assert_own("next owner")
 
-        async def test_idle_task_does_not_prevent_the_commit(self) -> None:
-            """A documented limit: it can't be distinguished from a worker that has done its job."""
-            written, resume = asyncio.Event(), asyncio.Event()
+        async def leave_task_behind(self, *statements: str, context: Any = nullcontext) -> None:
+            """The task runs the statements before the end of the block."""
+            halfway = asyncio.Event()
 
-            async def worker() -> None:
-                await self.execute(insert("a"))
-                written.set()
-                await resume.wait()
-                await self.execute(insert("late"))
+            async def work() -> None:
+                for sql in statements:
+                    await self.execute(sql)
+                halfway.set()
+                await asyncio.Event().wait()
 
             async with self.transaction():
-                task = asyncio.create_task(worker())
-                await written.wait()
-            resume.set()
-            with self.assertRaisesRegex(assent.InvalidArgument, "has ended"):
-                await task
-            self.assert_own("a")
+                with context():
+                    self.addCleanup(asyncio.create_task(work()).cancel)
+                await halfway.wait()
+
+        async def test_half_of_a_task_is_not_committed(self) -> None:
+            with self.assertRaisesRegex(assent.Aborted, "has written was still running"):
+                await self.leave_task_behind(insert("debit"))
+            self.assert_own("")
+
+        async def test_task_that_is_not_halfway_may_go_on(self) -> None:
+            await self.leave_task_behind("BEGIN", insert("a"), "COMMIT", "SELECT 1")
+            await self.leave_task_behind(insert("b"), context=assent.detached)
+            self.assert_own("a b")
 
         async def test_unfinished_nested_transaction_prevents_the_commit(self) -> None:
             with self.assertRaisesRegex(assent.Aborted, "nested BEGIN"):
