@@ -6,6 +6,7 @@ from typing import IO, Any, Awaitable, Callable, List, MutableMapping, Optional
 
 from ._branch.scope import detached
 from ._integrations import http
+from ._integrations.starlette_responses import respond_after_blocks
 from .aio import AsyncClient
 from .context import HEADER
 from .errors import InvalidArgument
@@ -20,7 +21,8 @@ _CHUNK_BYTES = 1 << 20
 
 class Middleware:
     """Runs each request that has an assent-transaction header in a join, which the application
-    finds with assent.current(). `fails(status)` decides which responses abort the transaction."""
+    finds with assent.current(). `fails(status)` decides which responses abort the transaction.
+    In other requests, a response that is sent inside a block waits for its commit."""
 
     def __init__(self, app: Callable[..., Awaitable[None]], client: AsyncClient, *,
                  fails: Callable[[int], bool] = http.is_error) -> None:
@@ -34,7 +36,7 @@ class Middleware:
         transaction = _header(scope, HEADER) if scope["type"] == "http" else None
         with detached():  # A server may pass on the context of an earlier request.
             if transaction is None:
-                await self._app(scope, receive, send)
+                await respond_after_blocks(self._app, scope, receive, send)
                 return
             with tempfile.SpooledTemporaryFile(_CHUNK_BYTES) as body:
                 digest = await _spool(receive, body)

@@ -1,5 +1,8 @@
 """Keeps FastAPI from acknowledging a transaction that has not committed. By default it ends a
-dependency with yield, and so a block in it, after the response has been sent."""
+dependency with yield, and so a block in it, after the response has been sent.
+
+assent.asgi.Middleware does this by public means. A program without it gives the client no access
+to the application or to its responses, so assent.sqlalchemy wraps a method of Starlette."""
 import functools
 import importlib
 from typing import Any, List, Protocol, runtime_checkable
@@ -72,12 +75,17 @@ class _Response:
 
 
 async def _serve(original: Any, middleware: Any, scope: Any, receive: Any, send: Any) -> None:
+    await respond_after_blocks(functools.partial(original, middleware), scope, receive, send)
+
+
+async def respond_after_blocks(app: Any, scope: Any, receive: Any, send: Any) -> None:
+    """Calls an ASGI application. A success that it sends inside a block waits for the commit."""
     if scope["type"] != "http":
-        await original(middleware, scope, receive, send)
+        await app(scope, receive, send)
         return
     response = _Response(scope["method"], send)
     try:
-        await original(middleware, scope, receive, response.send)
+        await app(scope, receive, response.send)
     except Exception:
         # Without a response, the server sends an error. It cuts a stream off.
         if all(unit.kept or _rolled_back(unit) for unit in response.awaited):

@@ -54,6 +54,24 @@ class Services(SessionsTest):
         self.run_async(main)
         self.assert_kept("called", "alone called")
 
+    def test_middleware_holds_a_response_without_starlette(self) -> None:
+        async def main(client: Any, _: Any) -> None:
+            async def app(scope: Any, _receive: Any, send: Any) -> None:
+                async with client.transaction() as tx:
+                    await tx.execute("bank_my", insert(scope["path"][1:]))
+                    await send({"type": "http.response.start", "status": 204})
+                    await send({"type": "http.response.body"})
+                    if scope["path"] == "/undone":
+                        raise ZeroDivisionError
+
+            middleware = assent.asgi.Middleware(app, client)
+            self.assertEqual(await post(middleware, "/a"), 204)
+            with self.assertRaises(ZeroDivisionError):  # It is raised only if nothing was sent.
+                await post(middleware, "/undone")
+
+        self.run_async(main)
+        self.assert_kept("", "a")
+
     def test_fastapi_responds_after_the_commit(self) -> None:
         fastapi = require("fastapi")
 
