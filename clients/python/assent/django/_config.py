@@ -32,7 +32,9 @@ def is_test_mode() -> bool:
 
 def may_use_released_engines() -> bool:
     """Decides without loading a backend, because a backend imports this package."""
-    return not settings.configured or not any(
+    if not settings.configured:
+        return True
+    return not getattr(settings, "ASSENT", {}).get("TEST_MODE") and not any(
         one.get("ENGINE", "").startswith("assent.") for one in settings.DATABASES.values())
 
 

@@ -20,6 +20,16 @@ for outside in (True, False):
     databases["stock"]["ASSENT_OUTSIDE_REQUESTS"] = outside
     print(Client().get("/").status_code)
 """
+IN_TEST_MODE = """
+import sys, django.conf
+django.conf.settings.configure(ASSENT={"TEST_MODE": True}, DATABASES={"default": {
+    "ENGINE": "django.db.backends.sqlite3", "NAME": ":memory:", "ASSENT_RESOURCE": "shop"}})
+import assent.django
+with assent.django.atomic():
+    django.db.connection.cursor().execute("CREATE TABLE entries (v text)")
+assert "assent._integrations.django_binding" not in sys.modules
+assert not sys.modules["assent._branch.patching"]._wrapped
+"""
 
 
 def run(*arguments: str, **variables: str) -> None:
@@ -46,3 +56,7 @@ def test_atomic_requests_without_the_middleware_are_refused() -> None:
 
 def test_test_mode() -> None:
     run("-m", "pytest", "django_test_mode_suite.py")
+
+
+def test_test_mode_patches_nothing() -> None:
+    subprocess.run([sys.executable, "-c", IN_TEST_MODE], check=True, timeout=600)
