@@ -21,7 +21,7 @@ from .transaction import TransactionCore
 class LocalFirstCore(TransactionCore):
     def __init__(self, shared: Shared, options: BeginOptions) -> None:
         super().__init__(shared, options)
-        self.local = True
+        self.local = self.local_first = True
         self._commit_failure: Optional[Aborted] = None
 
     @property

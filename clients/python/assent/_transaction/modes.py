@@ -17,7 +17,9 @@ def new_transaction(shared: Shared, options: BeginOptions, local_first: Optional
     wanted = shared.local_first if local_first is None else local_first
     declared_global = (options.client_key or options.isolation or options.resources or
                        options.protocol == "3pc")
-    return (LocalFirstCore if wanted and not declared_global else TransactionCore)(shared, options)
+    unit = (LocalFirstCore if wanted and not declared_global else TransactionCore)(shared, options)
+    unit.local_first = wanted
+    return unit
 
 
 def new_join(shared: Shared, carrier: context.Carrier, connections: Optional[Mapping[str, Any]],

@@ -72,6 +72,7 @@ class Unit(scope.Scope):
     def __init__(self, shared: Shared, options: BeginOptions) -> None:
         super().__init__()
         options.check()
+        self.local_first = shared.local_first  # The option, even if the unit can't be local.
         self.shared = shared
         self.gtrid = ""
         self.token = ""  # A secret: it must not appear in messages or logs.
@@ -152,7 +153,7 @@ class Unit(scope.Scope):
         """`in_block`: leave() is certain to be called. `admitted`: its body is already running, so
         a client that is closing accepts it."""
         if self._begun:
-            raise InvalidArgument(f"transaction {self.gtrid} has already begun: create another "
+            raise InvalidArgument(f"transaction {self._name} has already begun: create another "
                                   "with Client.transaction", gtrid=self.gtrid)
         patience = self.shared.patience
         activity = self.shared.activity
@@ -309,7 +310,7 @@ class Unit(scope.Scope):
 
     def _check_process(self) -> None:
         if self._pid != os.getpid():
-            raise InvalidArgument(f"transaction {self.gtrid} was begun before a fork and belongs "
+            raise InvalidArgument(f"transaction {self._name} was begun before a fork and belongs "
                                   "to the parent process: use Client.join in the child",
                                   gtrid=self.gtrid)
 
@@ -321,7 +322,7 @@ class Unit(scope.Scope):
         if self._doom is not None:
             raise self._doomed() from self._doom
         if self.sealed:
-            raise InvalidArgument(f"transaction {self.gtrid} has ended and accepts no more work: "
+            raise InvalidArgument(f"transaction {self._name} has ended and accepts no more work: "
                                   "begin another", gtrid=self.gtrid)
 
     @contextmanager
@@ -361,7 +362,7 @@ class Unit(scope.Scope):
         doom = self._doom
         if self.result is not None and self.result.abort.cause in _DEADLOCKS:
             return self._aborted(self.result)
-        message = f"transaction {self.gtrid} is rolled back, since a call in it failed: {doom}"
+        message = f"transaction {self._name} is rolled back, since a call in it failed: {doom}"
         cause = doom if isinstance(doom, Aborted) else self.database_failure(
             undone=doom is not None and is_database_error(doom))
         if cause is not None:
@@ -370,7 +371,7 @@ class Unit(scope.Scope):
                        abort=Abort(AbortCause.CLIENT_ROLLBACK, message=str(doom)))
 
     def _aborted(self, result: Result) -> Aborted:
-        return Aborted(f"transaction {self.gtrid} was aborted, and nothing is kept: "
+        return Aborted(f"transaction {self._name} was aborted, and nothing is kept: "
                        f"{result.abort}", gtrid=self.gtrid, abort=result.abort)
 
     def _rollback_request(self) -> RollbackRequest:
@@ -445,11 +446,15 @@ class Unit(scope.Scope):
             elif pending and self._doom is None:
                 await callbacks.run(self.shared, self.gtrid, self.result, self.remaining, pending)
 
+    @property
+    def _name(self) -> str:
+        return self.gtrid or "(local)"
+
     def _raise_violation(self) -> None:
         escaped = [own.resource for own in self.own if own.escaped]
         if escaped and not any(own.trapped(self._doom) for own in self.own):
             raise AtomicityViolated(
-                f"transaction {self.gtrid}: COMMIT or ROLLBACK was sent on the connection of "
+                f"transaction {self._name}: COMMIT or ROLLBACK was sent on the connection of "
                 f"{', '.join(escaped)}. Data may have been kept there, while the other databases "
                 "were rolled back: check the data before you retry", gtrid=self.gtrid)
 
@@ -463,6 +468,11 @@ class Unit(scope.Scope):
             message = (f"a task or thread that has written was still running ({writer!r}): wait "
                        "for it before the end of the block. Start a worker that outlives the block "
                        "inside `with assent.detached():`")
+            if not self.local_first:  # Released programs may leave an idle worker behind.
+                self.writers.clear()
+                log.warning("transaction %s may commit half of a task's work; with local_first it "
+                            "would abort, because %s", self._name, message)
+                return
         else:
             return
         raise Aborted(message, abort=Abort(AbortCause.CLIENT_ROLLBACK, message=message,

@@ -12,8 +12,9 @@ def blocking_client(cluster: Cluster) -> assent.Client:
     return assent.Client(cluster.coordinators, agents=cluster.agents, patience=PATIENCE)
 
 
-def async_client(cluster: Cluster) -> assent.AsyncClient:
-    return assent.AsyncClient(cluster.coordinators, agents=cluster.agents, patience=PATIENCE)
+def async_client(cluster: Cluster, local_first: bool = False) -> assent.AsyncClient:
+    return assent.AsyncClient(cluster.coordinators, agents=cluster.agents, patience=PATIENCE,
+                              local_first=local_first)
 
 
 def await_snapshots(cluster: Cluster) -> None:

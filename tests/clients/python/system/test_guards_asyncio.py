@@ -53,6 +53,26 @@ class Shared:
             await self.execute(insert("owner"))
             self.assert_own("next owner")
 
+        async def test_idle_task_does_not_prevent_the_commit(self) -> None:
+            """Without local_first: it may be a worker that has done its job."""
+            written, resume = asyncio.Event(), asyncio.Event()
+
+            async def worker() -> None:
+                await self.execute(insert("a"))
+                written.set()
+                await resume.wait()
+                await self.execute(insert("late"))
+
+            with self.assertLogs("assent", "WARNING") as logged:
+                async with self.transaction():
+                    task = asyncio.create_task(worker())
+                    await written.wait()
+            self.assertIn("half of a task's work", logged.output[0])
+            resume.set()
+            with self.assertRaisesRegex(assent.InvalidArgument, "has ended"):
+                await task
+            self.assert_own("a")
+
         async def leave_task_behind(self, *statements: str, context: Any = nullcontext) -> None:
             """The task runs the statements before the end of the block."""
             halfway = asyncio.Event()
@@ -63,7 +83,8 @@ class Shared:
                 halfway.set()
                 await asyncio.Event().wait()
 
-            async with self.transaction():
+            async with self.client.transaction(connections={self.resource: self.own},
+                                               local_first=True):
                 with context():
                     self.addCleanup(asyncio.create_task(work()).cancel)
                 await halfway.wait()

@@ -1,5 +1,5 @@
-"""A task or thread that nobody waits for is not committed halfway. test_guards_asyncio.py and
-test_sqlalchemy.py cover asynchronous drivers and registered engines."""
+"""With local_first, an unfinished task or thread is not committed halfway. test_guards_asyncio.py
+and test_sqlalchemy.py cover asynchronous drivers and registered engines."""
 import asyncio
 import itertools
 import threading
@@ -34,7 +34,7 @@ async def leave_behind(first_half: Callable[[], Any]) -> None:
 class Tasks(EntriesTest):
     def run_async(self, main: Callable[[Any], Awaitable[None]]) -> None:
         async def run() -> None:
-            async with async_client(self.cluster) as client:
+            async with async_client(self.cluster, local_first=True) as client:
                 await main(client)
 
         asyncio.run(run())
@@ -113,7 +113,7 @@ class Threads(EntriesTest):
         pool = self.enterContext(ThreadPoolExecutor(1))
         for through_agent, as_job in itertools.product((False, True), repeat=2):
             with self.assertRaisesRegex(assent.Aborted, REFUSAL), \
-                    self.client.transaction(connections={"bank_pg": own}) as tx:
+                    self.client.transaction(connections={"bank_pg": own}, local_first=True) as tx:
                 if as_job:
                     pool.submit(work, tx)
                 else:
@@ -124,7 +124,7 @@ class Threads(EntriesTest):
 
     def test_idle_workers_of_pools(self) -> None:
         own = self.postgresql()
-        with self.client.transaction(connections={"bank_pg": own}):
+        with self.client.transaction(connections={"bank_pg": own}, local_first=True):
             self.enterContext(ThreadPoolExecutor(1)).submit(execute, own, insert("a")).result()
             self.enterContext(ThreadPool(1)).apply(execute, (own, insert("b")))
         self.assert_kept("a b", "")
