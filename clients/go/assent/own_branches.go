@@ -27,7 +27,7 @@ func (h host) Enter(ctx context.Context, source own.Source, texts []string) (*ow
 }
 
 func (h host) WithBranch(ctx context.Context, source own.Source, f func(*own.Branch) error) error {
-	op, err := h.tx.calls.StartPassive(ctx)
+	op, err := h.tx.calls.StartIn(ctx, func() {})
 	if err != nil {
 		return err
 	}
@@ -72,7 +72,7 @@ func (h host) take(op *work.Operation, source own.Source) (*own.Branch, error) {
 }
 
 func (h host) admit(ctx context.Context, source own.Source, texts []string) (*own.Call, error) {
-	op, err := h.tx.start(ctx)
+	op, err := h.tx.startStatement(ctx)
 	if err != nil {
 		return nil, err
 	}

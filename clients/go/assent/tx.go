@@ -47,6 +47,7 @@ type Tx struct {
 	caller    context.Context // As passed to Run or Join.
 	ctx       context.Context // For the application.
 	preparing context.Context // Ends a little after the other two.
+	cancel    func()          // Ends ctx.
 	cleanups  []func()
 
 	mu        sync.Mutex
@@ -80,15 +81,15 @@ func (tx *Tx) id() string {
 // activate makes the contexts. A local transaction may have no deadline.
 func (tx *Tx) activate(deadline time.Time) {
 	ctx := context.WithValue(tx.caller, own.HostKey{}, host{tx})
-	var cancel context.CancelFunc
+	tx.cleanups = make([]func(), 0, 3)
 	preparing, cancelPreparing := context.WithCancel(timing.Detach(tx.caller))
 	if tx.preparing = preparing; deadline.IsZero() {
-		tx.ctx, cancel = context.WithCancel(ctx)
+		tx.ctx, tx.cancel = context.WithCancel(ctx)
 	} else {
-		tx.ctx, cancel = context.WithDeadline(ctx, deadline)
+		tx.ctx, tx.cancel = context.WithDeadline(ctx, deadline)
 		tx.limit(deadline)
 	}
-	tx.cleanups = append(tx.cleanups, cancel, cancelPreparing)
+	tx.cleanups = append(tx.cleanups, tx.cancel, cancelPreparing)
 	if tx.caller.Done() == nil {
 		return
 	}
@@ -219,6 +220,15 @@ func (tx *Tx) setStatus(status Status) {
 func (tx *Tx) start(ctx context.Context) (*work.Operation, error) {
 	if tx == nil {
 		return nil, values.Invalid("the transaction is nil: use the one of Run or Join")
+	}
+	return tx.calls.Start(ctx)
+}
+
+// startStatement derives no context from the transaction's own. Calls are interrupted only if the transaction
+// cannot commit, so its whole context may end then.
+func (tx *Tx) startStatement(ctx context.Context) (*work.Operation, error) {
+	if ctx.Done() == tx.ctx.Done() {
+		return tx.calls.StartIn(ctx, tx.cancel)
 	}
 	return tx.calls.Start(ctx)
 }

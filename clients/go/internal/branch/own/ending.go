@@ -154,10 +154,13 @@ func (b *Branch) Abandon(ctx context.Context) {
 // abandonWork returns the last statement's error: XA END fails in a deadlock victim, and XA ROLLBACK
 // then succeeds.
 func (b *Branch) abandonWork(ctx context.Context) (err error) {
+	statements := b.statements.Abandon
 	if b.Local() && b.local.driver != nil {
 		return b.local.driver.Rollback()
+	} else if b.Local() {
+		statements = b.local.rollback
 	}
-	for _, sql := range b.statements.Abandon {
+	for _, sql := range statements {
 		err = b.conn.Exec(ctx, sql)
 	}
 	return err

@@ -18,10 +18,17 @@ const localFormatID = "1095978572"
 
 // localTx is the database's own transaction.
 type localTx struct {
-	name   string   // Its XA name on MariaDB and MySQL.
-	commit []string // Unless driver is set.
-	driver *sql.Tx  // In the test mode.
+	name     string   // Its XA name on MariaDB and MySQL.
+	commit   []string // Unless driver is set.
+	rollback []string // Likewise.
+	driver   *sql.Tx  // In the test mode.
 }
+
+// A local transaction has no SQL from a server. These are never changed.
+var (
+	noStatements = &pb.BranchStatements{}
+	noSteps      = &pb.BranchSteps{}
+)
 
 // Local reports whether the branch was begun as a local transaction, and has not been promoted.
 func (b *Branch) Local() bool { return b.local != nil }
@@ -69,7 +76,7 @@ func (b *Branch) BeginLocal(ctx context.Context) (err error) {
 
 func (b *Branch) beginLocal(ctx context.Context) (err error) {
 	b.used, b.local = true, &localTx{}
-	b.statements, b.steps = &pb.BranchStatements{}, &pb.BranchSteps{}
+	b.statements, b.steps = noStatements, noSteps
 	native, isSQL := b.conn.(*drivers.SQL)
 	if b.settings.TestMode && isSQL && !b.Source.InTestTransaction {
 		b.local.driver, err = native.Begin(ctx, b.member.mode) // It knows the syntax of any database.
@@ -104,11 +111,11 @@ func (b *Branch) runLocal(ctx context.Context, statements []string) error {
 func (b *Branch) planLocal() []string {
 	if b.Source.InTestTransaction {
 		savepoint := "SAVEPOINT assent_" + NewID()
-		b.local.commit, b.statements.Abandon = []string{"RELEASE " + savepoint}, []string{"ROLLBACK TO " + savepoint}
+		b.local.commit, b.local.rollback = []string{"RELEASE " + savepoint}, []string{"ROLLBACK TO " + savepoint}
 		return []string{savepoint}
 	}
 	if b.session.PostgreSQL {
-		b.local.commit, b.statements.Abandon = []string{"COMMIT"}, []string{"ROLLBACK"}
+		b.local.commit, b.local.rollback = []string{"COMMIT"}, []string{"ROLLBACK"}
 		if b.conn.Status() == drivers.StatusUnknown { // COMMIT alone succeeds after a failure or a ROLLBACK.
 			b.local.commit = []string{"SAVEPOINT assent_commit; COMMIT"}
 		}
@@ -116,10 +123,11 @@ func (b *Branch) planLocal() []string {
 	}
 	b.local.name = NewID()
 	xid := "'" + b.local.name + "'," + literal(b.Source.Resource) + "," + localFormatID
-	end, commit := "XA END "+xid, "XA COMMIT "+xid+" ONE PHASE"
-	b.local.commit, b.statements.Abandon = []string{end, commit}, []string{end, "XA ROLLBACK " + xid}
-	if b.session.mariaDB { // One round trip, like COMMIT.
-		b.local.commit = []string{"BEGIN NOT ATOMIC " + end + "; " + commit + "; END"}
+	end := "XA END " + xid
+	if b.local.rollback = []string{end, "XA ROLLBACK " + xid}; b.session.mariaDB { // One round trip, like COMMIT.
+		b.local.commit = []string{"BEGIN NOT ATOMIC " + end + "; XA COMMIT " + xid + " ONE PHASE; END"}
+	} else {
+		b.local.commit = []string{end, "XA COMMIT " + xid + " ONE PHASE"}
 	}
 	return b.withMode([]string{"XA START " + xid})
 }

@@ -12,16 +12,17 @@ import (
 // Set holds the operations of one transaction. Its zero value is ready for use.
 type Set struct {
 	mu      sync.Mutex
-	running map[*Operation]struct{}
+	running []*Operation
 	failure error
 	sealed  bool
-	idle    chan struct{} // Made by Seal, and closed when nothing runs.
+	idle    chan struct{} // Made by Seal if something runs, and closed when nothing does.
 }
 
 // Operation is one call, including the rows that it has returned until they are closed.
 type Operation struct {
 	ctx       context.Context
 	cancel    context.CancelFunc
+	borrowed  bool // ctx is the caller's, so End must not cancel it.
 	set       *Set
 	turn      *Turn // This and the following fields are guarded by set.mu.
 	closeRows func()
@@ -31,27 +32,26 @@ type Operation struct {
 // Start fails after Seal with ErrTxDone, and after Fail with that failure.
 func (s *Set) Start(ctx context.Context) (*Operation, error) {
 	ctx, cancel := context.WithCancel(ctx)
-	op, err := s.add(ctx, cancel)
+	op, err := s.add(&Operation{set: s, ctx: ctx, cancel: cancel})
 	if err != nil {
 		cancel()
 	}
 	return op, err
 }
 
-// StartPassive is a cheaper Start for an operation that sends nothing. Interrupt does not end its context.
-func (s *Set) StartPassive(ctx context.Context) (*Operation, error) { return s.add(ctx, func() {}) }
+// StartIn is a cheaper Start that derives no context. Interrupt calls cancel, which must end ctx unless the
+// operation sends nothing.
+func (s *Set) StartIn(ctx context.Context, cancel context.CancelFunc) (*Operation, error) {
+	return s.add(&Operation{set: s, ctx: ctx, cancel: cancel, borrowed: true})
+}
 
-func (s *Set) add(ctx context.Context, cancel context.CancelFunc) (*Operation, error) {
+func (s *Set) add(op *Operation) (*Operation, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if err := s.refusal(); err != nil {
 		return nil, err
 	}
-	op := &Operation{set: s, ctx: ctx, cancel: cancel}
-	if s.running == nil {
-		s.running = map[*Operation]struct{}{}
-	}
-	s.running[op] = struct{}{}
+	s.running = append(s.running, op)
 	return op, nil
 }
 
@@ -79,9 +79,8 @@ func (s *Set) Fail(err error) {
 func (s *Set) Seal() (running bool, failure error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.sealed, s.idle = true, make(chan struct{})
-	if len(s.running) == 0 {
-		close(s.idle)
+	if s.sealed = true; len(s.running) > 0 {
+		s.idle = make(chan struct{})
 	}
 	return len(s.running) > 0, s.failure
 }
@@ -93,7 +92,7 @@ func (s *Set) Sealed() bool {
 	return s.sealed
 }
 
-// Idle returns a channel that is closed when nothing runs. Call it after Seal.
+// Idle returns a channel that is closed when nothing runs. Call it only if Seal has found a running operation.
 func (s *Set) Idle() <-chan struct{} { return s.idle }
 
 // Interrupt cancels the running operations and closes their rows, without waiting. Call it only if they
@@ -101,7 +100,7 @@ func (s *Set) Idle() <-chan struct{} { return s.idle }
 func (s *Set) Interrupt() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for op := range s.running {
+	for _, op := range s.running {
 		op.cancel()
 		if op.closeRows != nil && !op.stopped {
 			go op.closeRows()
@@ -150,11 +149,12 @@ func (op *Operation) End(failure error) error {
 	if failure != nil {
 		s.Fail(failure)
 	}
-	op.cancel()
+	if !op.borrowed {
+		op.cancel()
+	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if _, running := s.running[op]; running {
-		delete(s.running, op)
+	if s.remove(op) {
 		if op.turn != nil {
 			op.turn.release()
 		}
@@ -163,4 +163,16 @@ func (op *Operation) End(failure error) error {
 		}
 	}
 	return failure
+}
+
+// remove reports whether the operation was running.
+func (s *Set) remove(op *Operation) bool {
+	for i, running := range s.running {
+		if running == op {
+			last := len(s.running) - 1
+			s.running[i], s.running = s.running[last], s.running[:last]
+			return true
+		}
+	}
+	return false
 }
