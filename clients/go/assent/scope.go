@@ -3,6 +3,7 @@ package assent
 import (
 	"context"
 	"errors"
+	"fmt"
 	"sync"
 
 	pb "assent.example/assent.git/clients/go/assentv1"
@@ -17,13 +18,14 @@ import (
 // Scope returns the error of f unchanged, and likewise the driver's error of a local COMMIT. Its other errors
 // are those of Run. It takes the options of Run, but retries only with RetryFor.
 //
-// If ctx already carries a transaction, f becomes part of that, unless the option Independent is given.
+// If ctx already carries a transaction, f becomes part of that, unless the option Independent is given. If
+// that transaction has ended, Scope fails with ErrTxDone, so that a late goroutine does not commit by itself.
 func (c *Client) Scope(ctx context.Context, f func(context.Context) error, options ...Option) error {
 	o, err := c.parse("Scope", forRun|forScope, 0, options)
 	if err != nil {
 		return err
 	}
-	if outer := running(ctx); outer != nil && !o.independent {
+	if outer := FromContext(ctx); outer != nil && !o.independent {
 		return outer.nest(ctx, o, f)
 	}
 	o.localFirst = true
@@ -68,7 +70,9 @@ func (t *attempt) runUntilCommit(f func(*Tx) error) error {
 // nest counts f as a running call, so that the transaction can't commit a part of it.
 func (tx *Tx) nest(ctx context.Context, o *options, f func(context.Context) error) error {
 	op, err := tx.start(ctx)
-	if err != nil {
+	if err == ErrTxDone {
+		return fmt.Errorf("%w: wait for this Scope in the outer function, or add the option Independent", err)
+	} else if err != nil {
 		return err
 	}
 	if o.decideAtCommit {
