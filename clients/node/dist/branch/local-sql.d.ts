@@ -4,5 +4,7 @@ import type { Registered } from './branch-sql.js';
 export declare function checkResourceName(resource: string): void;
 /** Describes a new local transaction in the form of a branch, with an empty gid. */
 export declare function localTransaction(resource: string, family: Driver['family']): Registered;
+/** MariaDB runs a compound statement in one round trip, and stops at its first error. MySQL has none. */
+export declare const asCompound: (statements: readonly string[]) => string[];
 /** Replaces each "{}" in the texts of `value`. */
 export declare function fillIn<T>(value: T, identity: string): T;

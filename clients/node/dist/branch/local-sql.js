@@ -1,5 +1,6 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
+exports.asCompound = void 0;
 exports.checkResourceName = checkResourceName;
 exports.localTransaction = localTransaction;
 exports.fillIn = fillIn;
@@ -17,17 +18,29 @@ function checkResourceName(resource) {
         return;
     throw (0, errors_js_1.invalid)(`${JSON.stringify(resource)} is not a resource name: use one from \`assentctl resource list\``);
 }
+const NAME_DIGITS = 32;
+let randomDigits = '';
+/** Each call of randomBytes is slow, so one serves many names. */
+function newLocalName() {
+    randomDigits ||= (0, node_crypto_1.randomBytes)(64 * NAME_DIGITS).toString('hex');
+    const name = randomDigits.slice(0, NAME_DIGITS);
+    randomDigits = randomDigits.slice(NAME_DIGITS);
+    return name;
+}
 /** Describes a new local transaction in the form of a branch, with an empty gid. */
 function localTransaction(resource, family) {
     if (family === 'pg')
         return POSTGRESQL;
-    const localName = (0, node_crypto_1.randomBytes)(16).toString('hex');
+    const localName = newLocalName();
     const xid = `'${localName}','${resource}',${XA_FORMAT}`;
     return { gid: '', kind: 'mysql', localName, statements: {
             ...NO_STATEMENTS, begin: [`XA START ${xid}`], abandon: [`XA END ${xid}`, `XA ROLLBACK ${xid}`],
             steps: { ...NO_STEPS, tiedToSession: true, commit: [`XA END ${xid}`, `XA COMMIT ${xid} ONE PHASE`] },
         } };
 }
+/** MariaDB runs a compound statement in one round trip, and stops at its first error. MySQL has none. */
+const asCompound = (statements) => [`BEGIN NOT ATOMIC ${statements.join('; ')}; END`];
+exports.asCompound = asCompound;
 /** Replaces each "{}" in the texts of `value`. */
 function fillIn(value, identity) {
     if (typeof value === 'string')

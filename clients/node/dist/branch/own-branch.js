@@ -119,12 +119,15 @@ class OwnBranch {
     }
     /** Sends the database's own COMMIT. The session then holds no transaction, or is closed. */
     async commitLocally() {
-        const { commit } = this.#sql.steps;
+        const { driver } = this.held;
+        let { commit } = this.#sql.steps;
         let sent = false;
         this.state = 'over';
         try {
-            if (this.held.driver.hasFailed?.())
+            if (driver.hasFailed?.())
                 throw new Error('an earlier statement has failed');
+            if (!this.postgres && await (0, session_js_1.leadsToMariadb)(driver, (sql) => this.run(sql)))
+                commit = (0, local_sql_js_1.asCompound)(commit);
             for (const sql of commit) {
                 sent = sql === commit.at(-1);
                 await this.run(sql);
@@ -137,7 +140,8 @@ class OwnBranch {
             const rejected = (0, driver_errors_js_1.hasCondition)('COMMIT_REJECTED', 'COMMIT', error);
             if (!rejected)
                 await this.#giveUp();
-            return sent && !rejected ? 'UNKNOWN' : 'ABORTED';
+            // XA ROLLBACK succeeds only for a transaction that still exists.
+            return sent && !rejected && (this.postgres || this.#stuck) ? 'UNKNOWN' : 'ABORTED';
         }
     }
     async setIsolation(level) {

@@ -9,12 +9,17 @@ const patch_js_1 = require("../values/patch.js");
 const borrower_js_1 = require("./borrower.js");
 const SENDING = new Set(['query', 'execute', 'prepare', 'addCommand', 'batch', 'queryStream',
     'importFile', 'beginTransaction', 'commit', 'rollback', 'ping', 'reset', 'changeUser']);
-const handles = new WeakMap();
-const borrowerOf = (handle) => handles.get(handle)?.borrower;
+// A WeakMap would keep each finished transaction alive through a minor garbage collection.
+const PARTS = Symbol('assent.handle');
+function partsOf(handle) {
+    const parts = handle?.[PARTS];
+    return parts?.handle === handle ? parts : undefined;
+}
+const borrowerOf = (handle) => partsOf(handle)?.borrower;
 exports.borrowerOf = borrowerOf;
 /** Another handle of the same borrower, whose operations go to `submit`. */
 function deriveHandle(handle, submit) {
-    const found = handles.get(handle);
+    const found = partsOf(handle);
     return found ? makeHandle(found.connection, { ...found.borrower, submit }) : handle;
 }
 function makeHandle(connection, borrower) {
@@ -40,6 +45,8 @@ function makeHandle(connection, borrower) {
             return true;
         },
         get(target, name) {
+            if (name === PARTS)
+                return { handle, connection, borrower };
             if (own.has(name))
                 return own.get(name);
             if (name === 'release')
@@ -60,6 +67,5 @@ function makeHandle(connection, borrower) {
             };
         },
     });
-    handles.set(handle, { connection, borrower });
     return handle;
 }

@@ -2,6 +2,7 @@ import type { Driver } from './driver.js';
 export interface MariadbConnection {
     query(sql: string): Promise<unknown>;
     destroy(): void;
+    serverVersion?(): string;
 }
 export declare function mariadbDriver(connection: MariadbConnection): Driver;
 export declare function customDriver(connection: {

@@ -3,6 +3,8 @@ import type { Driver } from './driver.js';
 /** The first field of a driver's rows, as text. */
 export declare function firstValue(rows: unknown): string;
 export declare const idQuery: ({ family }: Driver) => string;
+/** For a connection to MariaDB or MySQL. It asks the server at most once. */
+export declare function leadsToMariadb(driver: Driver, run: (sql: string) => Promise<unknown>): boolean | Promise<boolean>;
 export declare class Session {
     #private;
     readonly driver: Driver;

@@ -2,6 +2,7 @@
 Object.defineProperty(exports, "__esModule", { value: true });
 exports.Session = exports.idQuery = void 0;
 exports.firstValue = firstValue;
+exports.leadsToMariadb = leadsToMariadb;
 exports.isInTransaction = isInTransaction;
 // What is known about a connection's database session, so that nothing is asked twice.
 const node_crypto_1 = require("node:crypto");
@@ -20,6 +21,15 @@ function firstValue(rows) {
 // A bare CONNECTION_ID() is answered by some proxies with a number of their own.
 const idQuery = ({ family }) => family === 'pg' ? 'SELECT pg_backend_pid() AS id' : 'SELECT CONNECTION_ID() + 0 AS id';
 exports.idQuery = idQuery;
+const isMariadb = new WeakMap();
+/** For a connection to MariaDB or MySQL. It asks the server at most once. */
+function leadsToMariadb(driver, run) {
+    return driver.serverVersion?.includes('MariaDB') ?? isMariadb.get(driver) ?? run('SELECT version()').then((rows) => {
+        const found = firstValue(rows).includes('MariaDB');
+        isMariadb.set(driver, found);
+        return found;
+    });
+}
 class Session {
     driver;
     id;

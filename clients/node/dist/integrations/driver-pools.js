@@ -86,10 +86,11 @@ function releaseToMysqlPool(connection) {
 }
 /** `callbacks`: getConnection takes a callback instead of returning a promise. */
 function shareMysqlPool(pool, callbacks) {
-    const get = pool.getConnection.bind(pool);
+    const bound = pool.getConnection.bind(pool);
+    const get = callbacks ? (0, node_util_1.promisify)(bound) : bound;
     routeRelease(pool, 'releaseConnection');
     return route(pool, 'getConnection', new shared_pool_js_1.SharedPool(async () => {
-        const connection = await (callbacks ? (0, node_util_1.promisify)(get)() : get());
+        const connection = await get();
         return { connection, release: () => { releaseToMysqlPool(connection); } };
     }));
 }

@@ -14,14 +14,18 @@ exports.BEGIN_OPTIONS = {
 exports.DEFAULT_TIMEOUT_MS = 60_000;
 const NAME_BYTES_MAX = 128;
 const TIMEOUT_MAX_MS = 3_600_000;
+function checkName(option, text) {
+    const bytes = Buffer.byteLength(text);
+    if (bytes > NAME_BYTES_MAX)
+        throw (0, errors_js_1.invalid)(`${option} has ${bytes} bytes: at most ${NAME_BYTES_MAX} are allowed`);
+}
 function checkBeginValues(options) {
     const { label, clientKey, timeoutMs = 0, protocol = '2pc', connections = {} } = options;
     (0, connections_js_1.checkConnections)(connections);
-    for (const [name, text = ''] of Object.entries({ label, clientKey })) {
-        const bytes = Buffer.byteLength(text);
-        if (bytes > NAME_BYTES_MAX)
-            throw (0, errors_js_1.invalid)(`${name} has ${bytes} bytes: at most ${NAME_BYTES_MAX} are allowed`);
-    }
+    if (label !== undefined)
+        checkName('label', label);
+    if (clientKey !== undefined)
+        checkName('clientKey', clientKey);
     if (!(timeoutMs >= 0 && timeoutMs <= TIMEOUT_MAX_MS)) {
         throw (0, errors_js_1.invalid)(`timeoutMs is ${timeoutMs}: pass milliseconds, at most 3600000 (1 h), or omit it for 60 s`);
     }

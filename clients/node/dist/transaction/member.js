@@ -47,11 +47,12 @@ class Member {
         let lent = true;
         const lease = async () => {
             const real = await pool.lease();
-            return !this.keepsConnection ? real : { connection: real.connection, release: (closed) => closed || !this.branch ?
+            return { connection: real.connection, release: (closed) => closed || !this.branch ?
                     real.release(closed) : released.promise.then(() => real.release(false)) };
         };
         const { signal } = this.enlistments.fate;
-        const held = await connections_js_1.Held.take(this.resource, pool, { ...pool, lease }, Infinity, signal, 'later');
+        const lender = this.keepsConnection ? { ...pool, lease } : pool;
+        const held = await connections_js_1.Held.take(this.resource, pool, lender, Infinity, signal, 'later');
         const release = (discard) => {
             if (!lent)
                 return;
@@ -85,7 +86,7 @@ class Member {
     /** `release` is unset once the connection is back in its pool. */
     #beforeBegin(operation, held, release) {
         const postgres = held.driver.family === 'pg';
-        const kind = operation.kind ?? (0, sql_js_1.classify)(operation.sql, (0, sql_js_1.defaultSyntax)(postgres));
+        const kind = operation.kind ?? (0, sql_js_1.classifyUnshared)(operation.sql, postgres);
         if (!release || this.enlistments.fate.ended) {
             release?.(); // Not every framework does so after a failed BEGIN.
             fail(operation, new errors_js_1.AssentError('NOT_ACTIVE', `${this.resource}: the connection is no longer checked out`));
@@ -102,7 +103,7 @@ class Member {
     }
     #inside(operation, branch, keptForHooks) {
         const { guard, postgres } = branch;
-        const kind = operation.kind ?? (0, sql_js_1.classify)(operation.sql, (0, sql_js_1.defaultSyntax)(postgres));
+        const kind = operation.kind ?? (0, sql_js_1.classifyUnshared)(operation.sql, postgres);
         if (kind === 'commit' && this.stage === 'returned') {
             this.#commit(operation);
         }

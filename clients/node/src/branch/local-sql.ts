@@ -19,16 +19,31 @@ export function checkResourceName(resource: string): void {
   throw invalid(`${JSON.stringify(resource)} is not a resource name: use one from \`assentctl resource list\``);
 }
 
+const NAME_DIGITS = 32;
+let randomDigits = '';
+
+/** Each call of randomBytes is slow, so one serves many names. */
+function newLocalName(): string {
+  randomDigits ||= randomBytes(64 * NAME_DIGITS).toString('hex');
+  const name = randomDigits.slice(0, NAME_DIGITS);
+  randomDigits = randomDigits.slice(NAME_DIGITS);
+  return name;
+}
+
 /** Describes a new local transaction in the form of a branch, with an empty gid. */
 export function localTransaction(resource: string, family: Driver['family']): Registered {
   if (family === 'pg') return POSTGRESQL;
-  const localName = randomBytes(16).toString('hex');
+  const localName = newLocalName();
   const xid = `'${localName}','${resource}',${XA_FORMAT}`;
   return {gid: '', kind: 'mysql', localName, statements: {
     ...NO_STATEMENTS, begin: [`XA START ${xid}`], abandon: [`XA END ${xid}`, `XA ROLLBACK ${xid}`],
     steps: {...NO_STEPS, tiedToSession: true, commit: [`XA END ${xid}`, `XA COMMIT ${xid} ONE PHASE`]},
   }};
 }
+
+/** MariaDB runs a compound statement in one round trip, and stops at its first error. MySQL has none. */
+export const asCompound = (statements: readonly string[]): string[] =>
+  [`BEGIN NOT ATOMIC ${statements.join('; ')}; END`];
 
 /** Replaces each "{}" in the texts of `value`. */
 export function fillIn<T>(value: T, identity: string): T {

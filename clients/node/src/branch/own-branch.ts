@@ -3,7 +3,7 @@
 // outcome is known.
 import {codeOf, driverFailure, hasCondition, hasTransientCause, isDriverTimeout, isNotPrimary, isSessionBusy}
   from '../drivers/driver-errors.js';
-import {firstValue, idQuery, isInTransaction} from '../drivers/session.js';
+import {firstValue, idQuery, isInTransaction, leadsToMariadb} from '../drivers/session.js';
 import type {Phase} from '../generated/database-errors.js';
 import type {Finisher, Ticket} from '../generated/messages.js';
 import {DEADLINE_SLACK_MS} from '../transport/agents.js';
@@ -16,7 +16,7 @@ import {alreadyInTransaction, type Held} from './connections.js';
 import type {Fate} from './fate.js';
 import {Guard} from './guards/guard.js';
 import {isolationIn, type Modes} from './guards/sql.js';
-import {fillIn, localTransaction} from './local-sql.js';
+import {asCompound, fillIn, localTransaction} from './local-sql.js';
 import {OwnVote} from './own-vote.js';
 
 type State =
@@ -134,11 +134,13 @@ export class OwnBranch {
 
   /** Sends the database's own COMMIT. The session then holds no transaction, or is closed. */
   async commitLocally(): Promise<'COMMITTED' | 'ABORTED' | 'UNKNOWN'> {
-    const {commit} = this.#sql.steps;
+    const {driver} = this.held;
+    let {commit} = this.#sql.steps;
     let sent = false;
     this.state = 'over';
     try {
-      if (this.held.driver.hasFailed?.()) throw new Error('an earlier statement has failed');
+      if (driver.hasFailed?.()) throw new Error('an earlier statement has failed');
+      if (!this.postgres && await leadsToMariadb(driver, (sql) => this.run(sql))) commit = asCompound(commit);
       for (const sql of commit) {
         sent = sql === commit.at(-1);
         await this.run(sql);
@@ -149,7 +151,8 @@ export class OwnBranch {
       this.#fail('COMMIT', 'COMMIT', error);
       const rejected = hasCondition('COMMIT_REJECTED', 'COMMIT', error);
       if (!rejected) await this.#giveUp();
-      return sent && !rejected ? 'UNKNOWN' : 'ABORTED';
+      // XA ROLLBACK succeeds only for a transaction that still exists.
+      return sent && !rejected && (this.postgres || this.#stuck) ? 'UNKNOWN' : 'ABORTED';
     }
   }
 

@@ -12,6 +12,8 @@ export interface Gate {
 export interface Driver {
   readonly connection: object;
   readonly family: 'pg' | 'mysql' | 'custom';
+  /** Set if the driver exposes it. */
+  readonly serverVersion?: string | undefined;
   /** Runs a statement past the guard, and returns its rows: of several statements, those of the first. */
   run(sql: string): Promise<unknown>;
   /** Closes the connection at once. */

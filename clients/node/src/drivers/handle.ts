@@ -6,13 +6,21 @@ import {callAs, CLOSED, KNEX_TIMEOUT, type Borrower} from './borrower.js';
 const SENDING = new Set<string | symbol>(['query', 'execute', 'prepare', 'addCommand', 'batch', 'queryStream',
   'importFile', 'beginTransaction', 'commit', 'rollback', 'ping', 'reset', 'changeUser']);
 
-const handles = new WeakMap<object, {readonly connection: object; readonly borrower: Borrower}>();
+// A WeakMap would keep each finished transaction alive through a minor garbage collection.
+const PARTS = Symbol('assent.handle');
 
-export const borrowerOf = (handle: unknown): Borrower | undefined => handles.get(handle as object)?.borrower;
+interface Parts { readonly handle: object; readonly connection: object; readonly borrower: Borrower }
+
+function partsOf(handle: unknown): Parts | undefined {
+  const parts = (handle as {[PARTS]?: Parts} | null | undefined)?.[PARTS];
+  return parts?.handle === handle ? parts : undefined;
+}
+
+export const borrowerOf = (handle: unknown): Borrower | undefined => partsOf(handle)?.borrower;
 
 /** Another handle of the same borrower, whose operations go to `submit`. */
 export function deriveHandle(handle: object, submit: Borrower['submit']): object {
-  const found = handles.get(handle);
+  const found = partsOf(handle);
   return found ? makeHandle(found.connection, {...found.borrower, submit}) : handle;
 }
 
@@ -38,6 +46,7 @@ export function makeHandle(connection: object, borrower: Borrower): object {
       return true;
     },
     get(target, name): unknown {
+      if (name === PARTS) return {handle, connection, borrower};
       if (own.has(name)) return own.get(name);
       if (name === 'release') return release;
       const value: unknown = Reflect.get(target, name);
@@ -54,6 +63,5 @@ export function makeHandle(connection: object, borrower: Borrower): object {
       };
     },
   });
-  handles.set(handle, {connection, borrower});
   return handle;
 }

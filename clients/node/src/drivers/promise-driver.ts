@@ -4,7 +4,7 @@ import {deferred, ignore, patch} from '../values/patch.js';
 import {callAs, recipientFor} from './borrower.js';
 import type {Driver} from './driver.js';
 
-export interface MariadbConnection { query(sql: string): Promise<unknown>; destroy(): void }
+export interface MariadbConnection { query(sql: string): Promise<unknown>; destroy(): void; serverVersion?(): string }
 
 function intercept(connection: object, method: string, fixedSql?: string): void {
   patch(connection, method, (original, args) => {
@@ -45,7 +45,7 @@ export function mariadbDriver(connection: MariadbConnection): Driver {
     });
   }
   return {
-    connection, family: 'mysql',
+    connection, family: 'mysql', serverVersion: connection.serverVersion?.(),
     run: (sql) => callAs('unguarded', () => connection.query(sql)),
     close: () => { connection.destroy(); },
   };

@@ -21,6 +21,17 @@ export function firstValue(rows: unknown): string {
 export const idQuery = ({family}: Driver): string =>
   family === 'pg' ? 'SELECT pg_backend_pid() AS id' : 'SELECT CONNECTION_ID() + 0 AS id';
 
+const isMariadb = new WeakMap<Driver, boolean>();
+
+/** For a connection to MariaDB or MySQL. It asks the server at most once. */
+export function leadsToMariadb(driver: Driver, run: (sql: string) => Promise<unknown>): boolean | Promise<boolean> {
+  return driver.serverVersion?.includes('MariaDB') ?? isMariadb.get(driver) ?? run('SELECT version()').then((rows) => {
+    const found = firstValue(rows).includes('MariaDB');
+    isMariadb.set(driver, found);
+    return found;
+  });
+}
+
 export class Session {
   /** Identifies the session in its own votes (docs/internals/protocols.md 5.1). Empty: it does not vote. */
   mark: string;

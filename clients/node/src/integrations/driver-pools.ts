@@ -78,10 +78,11 @@ function releaseToMysqlPool(connection: Pooled): void {
 
 /** `callbacks`: getConnection takes a callback instead of returning a promise. */
 export function shareMysqlPool(pool: {getConnection: Method}, callbacks: boolean): SharedPool {
-  const get = pool.getConnection.bind(pool);
+  const bound = pool.getConnection.bind(pool);
+  const get = callbacks ? promisify(bound) : bound;
   routeRelease(pool, 'releaseConnection');
   return route(pool, 'getConnection', new SharedPool(async () => {
-    const connection = await (callbacks ? promisify(get)() : get()) as Pooled;
+    const connection = await get() as Pooled;
     return {connection, release: () => { releaseToMysqlPool(connection); }};
   }));
 }

@@ -43,13 +43,16 @@ export const DEFAULT_TIMEOUT_MS = 60_000;
 const NAME_BYTES_MAX = 128;
 const TIMEOUT_MAX_MS = 3_600_000;
 
+function checkName(option: string, text: string): void {
+  const bytes = Buffer.byteLength(text);
+  if (bytes > NAME_BYTES_MAX) throw invalid(`${option} has ${bytes} bytes: at most ${NAME_BYTES_MAX} are allowed`);
+}
+
 export function checkBeginValues(options: Omit<BeginOptions, 'isolation'>): void {
   const {label, clientKey, timeoutMs = 0, protocol = '2pc', connections = {}} = options;
   checkConnections(connections);
-  for (const [name, text = ''] of Object.entries({label, clientKey})) {
-    const bytes = Buffer.byteLength(text);
-    if (bytes > NAME_BYTES_MAX) throw invalid(`${name} has ${bytes} bytes: at most ${NAME_BYTES_MAX} are allowed`);
-  }
+  if (label !== undefined) checkName('label', label);
+  if (clientKey !== undefined) checkName('clientKey', clientKey);
   if (!(timeoutMs >= 0 && timeoutMs <= TIMEOUT_MAX_MS)) {
     throw invalid(`timeoutMs is ${timeoutMs}: pass milliseconds, at most 3600000 (1 h), or omit it for 60 s`);
   }

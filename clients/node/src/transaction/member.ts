@@ -1,7 +1,7 @@
 // One database transaction of a scope. A framework runs it as usual, on a handle that is bound to one connection. Its
 // BEGIN takes effect with the first statement, and its COMMIT returns when the outcome of the scope is known.
 import {Held} from '../branch/connections.js';
-import {classify, defaultSyntax, modesIn, type Modes} from '../branch/guards/sql.js';
+import {classifyUnshared, modesIn, type Modes} from '../branch/guards/sql.js';
 import type {OwnBranch} from '../branch/own-branch.js';
 import type {Lease, Pool} from '../branch/pool.js';
 import type {Borrower, Operation} from '../drivers/borrower.js';
@@ -49,11 +49,12 @@ export class Member {
     let lent = true;
     const lease = async (): Promise<Lease> => {
       const real = await pool.lease();
-      return !this.keepsConnection ? real : {connection: real.connection, release: (closed) => closed || !this.branch ?
+      return {connection: real.connection, release: (closed) => closed || !this.branch ?
         real.release(closed) : released.promise.then(() => real.release(false))};
     };
     const {signal} = this.enlistments.fate;
-    const held = await Held.take(this.resource, pool, {...pool, lease}, Infinity, signal, 'later');
+    const lender = this.keepsConnection ? {...pool, lease} : pool;
+    const held = await Held.take(this.resource, pool, lender, Infinity, signal, 'later');
     const release = (discard?: boolean): void => {
       if (!lent) return;
       lent = false;
@@ -83,7 +84,7 @@ export class Member {
   /** `release` is unset once the connection is back in its pool. */
   #beforeBegin(operation: Operation, held: Held, release: (() => void) | undefined): void {
     const postgres = held.driver.family === 'pg';
-    const kind = operation.kind ?? classify(operation.sql, defaultSyntax(postgres));
+    const kind = operation.kind ?? classifyUnshared(operation.sql, postgres);
     if (!release || this.enlistments.fate.ended) {
       release?.();  // Not every framework does so after a failed BEGIN.
       fail(operation, new AssentError('NOT_ACTIVE', `${this.resource}: the connection is no longer checked out`));
@@ -98,7 +99,7 @@ export class Member {
 
   #inside(operation: Operation, branch: OwnBranch, keptForHooks: boolean): void {
     const {guard, postgres} = branch;
-    const kind = operation.kind ?? classify(operation.sql, defaultSyntax(postgres));
+    const kind = operation.kind ?? classifyUnshared(operation.sql, postgres);
     if (kind === 'commit' && this.stage === 'returned') {
       this.#commit(operation);
     } else if (kind === 'rollback' && !(this.stage === 'running' && guard.inLocalTransaction)) {

@@ -113,6 +113,17 @@ for (const first of RESOURCES) {
   });
 }
 
+test('localFirst: a COMMIT that MariaDB refuses is an abort, not an unknown outcome', async (t) => {
+  if (process.env.ASSENT_TEST_MYSQL) return t.skip('MySQL has no compound statements');
+  const relay = await relayTo(t, MARIADB_URL);
+  const {source, add} = await open(t, withPool, 'bank_my', relay.url);
+  await assert.rejects(client.transaction({localFirst: true, connections: {bank_my: source}}, async (tx) => {
+    await add(1, tx.connections.bank_my);
+    relay.at('COMMIT PREPARED', ({sendEdited}) => sendEdited('XA END', 'XA BAD'));
+  }), ABORTED);
+  await assertKept('bank_my', []);
+});
+
 test('scope: serializable across databases', async (t) => {
   await client.scope(await openPools(t), async (all) => {
     await assert.rejects(all.bank_pg.query(`${insert(1)} ON CONFLICT DO NOTHING`), /not serializable/);

@@ -74,7 +74,7 @@ test('round trips and forced writes', async (t) => {
   });
   await t.test('a reset costs the votes of the agents, but no transaction', async () => {
     await Promise.all([single.bank_pg.query('DISCARD ALL'), single.bank_my.changeUser({})]);
-    const my = ['BEGIN', 'work', 'PREPARE', 'id', 'other', 'primary', 'PREPARE', 'COMMIT PREPARED'];
+    const my = ['BEGIN', 'work', 'PREPARE', 'id', 'XA END', 'primary', 'PREPARE', 'COMMIT PREPARED'];
     await costs(transfer, {calls: ['Commit'], ...both, my, agentVotes: 2});
     assert.deepEqual(await observe('bank_my', `SELECT id FROM items WHERE id = ${id}`), [{id}]);
     await transfer();
@@ -87,7 +87,7 @@ test('round trips and forced writes', async (t) => {
   await steady('one writer takes two phases by default', {connections: pools}, write(pools.bank_pg), inPostgres);
   await t.test('a rollback sends nothing to an unused pool', () => costs(
     () => assert.rejects(client.transaction({connections: pools}, () => write(pools.bank_my)().then(fail)), /mine/),
-    {calls: ['Begin', 'Rollback'], my: ['BEGIN', 'work', 'other', 'ROLLBACK']}));
+    {calls: ['Begin', 'Rollback'], my: ['BEGIN', 'work', 'XA END', 'ROLLBACK']}));
 
   const alone = {connections: pools, onePhase: true};
   // The leader first logs that it issues one-phase gtrids.

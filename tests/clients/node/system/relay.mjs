@@ -7,14 +7,16 @@ import {ignore} from './fixture.mjs';
 const NAMES = Object.entries({
   'PREPARE': /PREPARE TRANSACTION|XA PREPARE/, 'COMMIT PREPARED': /COMMIT PREPARED|XA COMMIT/, 'COMMIT': /; COMMIT/,
   'ROLLBACK': /ROLLBACK/, 'BEGIN': /BEGIN|XA START/, 'check': /pg_current_xact_id/, 'work': /items/,
-  'mark': /assent.mark/, 'id': / AS id/, 'primary': /is not the primary/, 'status': / AS busy/, 'other': /^/,
+  'mark': /assent.mark/, 'id': / AS id/, 'primary': /is not the primary/, 'status': / AS busy/,
+  'XA END': /XA END/, 'version': /SELECT version\(\)/, 'other': /^/,
 });
 
 /** Older releases of pg do not report the transaction status, so the client queries it once for each connection. */
 export const PG_STATUS_QUERY = pg.Client.prototype.getTransactionStatus ? [] : ['status'];
 
 /**
- * @typedef {{send: () => void, loseRequest: () => void, loseReply: () => Promise<void>}} Trip
+ * @typedef {{send: () => void, sendEdited: (from: string, to: string) => void, loseRequest: () => void,
+ *   loseReply: () => Promise<void>}} Trip
  * @typedef {{url: string, take: () => string[], at: (name: string, action: (trip: Trip) => unknown) => void}} Relay
  */
 
@@ -36,7 +38,8 @@ export async function relayTo(t, database) {
       const action = actions.get(name) ?? send;
       trips.push(name);
       actions.delete(name);
-      action({send, loseRequest: cut, loseReply: async () => {
+      const sendEdited = (from, to) => { far.write(bytes.toString('latin1').replace(from, to), 'latin1'); };
+      action({send, sendEdited, loseRequest: cut, loseReply: async () => {
         send();
         await once(far.unpipe().resume(), 'data').finally(cut);
       }});

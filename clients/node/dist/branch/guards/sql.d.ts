@@ -3,6 +3,8 @@ import { type Syntax } from './lexer.js';
 export declare const defaultSyntax: (postgres: boolean) => Syntax;
 export declare const kindsIn: (sql: string, syntax: Syntax) => StatementKind[];
 export declare function classify(sql: string, syntax: Syntax): StatementKind;
+/** A faster `classify` for a session with one user, where it does not matter whether a query has side effects. */
+export declare const classifyUnshared: (sql: string, postgres: boolean) => StatementKind;
 /** Finds the reads that the database's SERIALIZABLE does not track, as the agents do. */
 export declare function whyNotSerializable(sql: string, syntax: Syntax): string | undefined;
 /** Weakest first. */

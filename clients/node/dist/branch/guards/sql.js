@@ -1,6 +1,6 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
-exports.ISOLATION_LEVELS = exports.kindsIn = exports.defaultSyntax = void 0;
+exports.ISOLATION_LEVELS = exports.classifyUnshared = exports.kindsIn = exports.defaultSyntax = void 0;
 exports.classify = classify;
 exports.whyNotSerializable = whyNotSerializable;
 exports.isolationIn = isolationIn;
@@ -34,7 +34,12 @@ const defaultSyntax = (postgres) => ({ postgres, backslashEscapes: !postgres });
 exports.defaultSyntax = defaultSyntax;
 const kindsIn = (sql, syntax) => (0, lexer_js_1.normalize)(sql, syntax).map((statement) => kindOf(statement, syntax.postgres));
 exports.kindsIn = kindsIn;
+const BARE_BEGIN = /^BEGIN;?$/i;
 function classify(sql, syntax) {
+    if (BARE_BEGIN.test(sql))
+        return 'begin';
+    if (/^COMMIT;?$/i.test(sql))
+        return 'commit';
     // Bulk writes can be megabytes long, and need no tokenizing.
     if (/^\s*(INSERT|UPDATE|DELETE)\s/i.test(sql) && !sql.includes(';'))
         return 'write';
@@ -47,6 +52,9 @@ function classify(sql, syntax) {
         return 'setting';
     return kinds[0] === 'rollback-to' ? 'rollback-to' : 'write';
 }
+/** A faster `classify` for a session with one user, where it does not matter whether a query has side effects. */
+const classifyUnshared = (sql, postgres) => /^\s*SELECT\s/i.test(sql) && !sql.includes(';') ? 'select' : classify(sql, (0, exports.defaultSyntax)(postgres));
+exports.classifyUnshared = classifyUnshared;
 const POSTGRES_UNTRACKED = [
     [/ ON CONFLICT [^;]*\bDO NOTHING\b/, 'ON CONFLICT DO NOTHING is not serializable, because it does not lock the ' +
             'existing row: use ON CONFLICT (key) DO UPDATE SET key = EXCLUDED.key WHERE false'],
@@ -67,11 +75,15 @@ function whyNotSerializable(sql, syntax) {
 exports.ISOLATION_LEVELS = ['READ UNCOMMITTED', 'READ COMMITTED', 'REPEATABLE READ', 'SERIALIZABLE'];
 /** The strongest isolation level that the text names, in any spelling. */
 function isolationIn(text) {
+    if (!text)
+        return undefined;
     const words = text.toUpperCase().replace(/[\s_-]+/g, ' ');
     return exports.ISOLATION_LEVELS.filter((level) => words.includes(level)).at(-1);
 }
 /** Contains only the modes that the statement names. */
 function modesIn(sql, postgres) {
+    if (BARE_BEGIN.test(sql))
+        return {};
     const words = (0, lexer_js_1.normalize)(sql, (0, exports.defaultSyntax)(postgres)).join(' ');
     const isolation = isolationIn(words.includes('_ISOLATION') ? sql : words);
     return {

@@ -31,7 +31,11 @@ export const defaultSyntax = (postgres: boolean): Syntax => ({postgres, backslas
 export const kindsIn = (sql: string, syntax: Syntax): StatementKind[] =>
   normalize(sql, syntax).map((statement) => kindOf(statement, syntax.postgres));
 
+const BARE_BEGIN = /^BEGIN;?$/i;
+
 export function classify(sql: string, syntax: Syntax): StatementKind {
+  if (BARE_BEGIN.test(sql)) return 'begin';
+  if (/^COMMIT;?$/i.test(sql)) return 'commit';
   // Bulk writes can be megabytes long, and need no tokenizing.
   if (/^\s*(INSERT|UPDATE|DELETE)\s/i.test(sql) && !sql.includes(';')) return 'write';
   const kinds = kindsIn(sql, syntax);
@@ -40,6 +44,10 @@ export function classify(sql: string, syntax: Syntax): StatementKind {
   if (kinds.every((kind) => kind === 'setting')) return 'setting';
   return kinds[0] === 'rollback-to' ? 'rollback-to' : 'write';
 }
+
+/** A faster `classify` for a session with one user, where it does not matter whether a query has side effects. */
+export const classifyUnshared = (sql: string, postgres: boolean): StatementKind =>
+  /^\s*SELECT\s/i.test(sql) && !sql.includes(';') ? 'select' : classify(sql, defaultSyntax(postgres));
 
 const POSTGRES_UNTRACKED = [
   [/ ON CONFLICT [^;]*\bDO NOTHING\b/, 'ON CONFLICT DO NOTHING is not serializable, because it does not lock the ' +
@@ -63,6 +71,7 @@ export const ISOLATION_LEVELS = ['READ UNCOMMITTED', 'READ COMMITTED', 'REPEATAB
 
 /** The strongest isolation level that the text names, in any spelling. */
 export function isolationIn(text: string): string | undefined {
+  if (!text) return undefined;
   const words = text.toUpperCase().replace(/[\s_-]+/g, ' ');
   return ISOLATION_LEVELS.filter((level) => words.includes(level)).at(-1);
 }
@@ -75,6 +84,7 @@ export interface Modes {
 
 /** Contains only the modes that the statement names. */
 export function modesIn(sql: string, postgres: boolean): Modes {
+  if (BARE_BEGIN.test(sql)) return {};
   const words = normalize(sql, defaultSyntax(postgres)).join(' ');
   const isolation = isolationIn(words.includes('_ISOLATION') ? sql : words);
   return {
