@@ -10,6 +10,8 @@ export declare class SharedPool implements Pool {
     constructor(lease: () => Promise<Lease>, isolation?: string | undefined);
     /** Returns a handle inside a transaction, and undefined outside. */
     borrow(): Promise<object> | undefined;
+    /** Whether the running code is in a transaction whose checkouts share one connection of this pool. */
+    isShared(): boolean;
     /** As `borrow`, but uses the pool's own method outside a transaction. */
     checkOut(original: () => unknown): Promise<object>;
     /** Makes a connection that is lent outside a transaction refuse statements from inside one. */

@@ -30,6 +30,10 @@ class SharedPool {
             return handle;
         });
     }
+    /** Whether the running code is in a transaction whose checkouts share one connection of this pool. */
+    isShared() {
+        return (0, scope_js_1.currentScope)()?.opening?.stage !== 'opening' && this.#scope() !== undefined;
+    }
     /** As `borrow`, but uses the pool's own method outside a transaction. */
     async checkOut(original) {
         return this.borrow() ?? this.watch(await (0, scope_js_1.unscoped)(original));

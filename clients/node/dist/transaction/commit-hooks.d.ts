@@ -1,6 +1,7 @@
 import type { Fate } from '../branch/fate.js';
 import type { Links } from '../branch/links.js';
-export declare class CommitHooks {
+import { type OutcomeSource } from '../values/scope.js';
+export declare class CommitHooks implements OutcomeSource {
     #private;
     readonly fate: Fate;
     readonly links: Links;
@@ -8,6 +9,10 @@ export declare class CommitHooks {
     add(hook: () => unknown): void;
     /** `otherwise` is called if polling does not find a commit. */
     addFirst(hook: () => unknown, otherwise: () => void): void;
+    /** Undefined: the hook that waits for the outcome must run now, because the transaction may be waiting for it. */
+    outcomeUnlessAwaited(awaited: Promise<undefined>): Promise<boolean | undefined>;
+    /** Called after an attempt to end the transaction. Without polling, the hooks that have not run never will. */
+    close(): void;
     run(): Promise<void>;
     /** Polls for the outcome in the background, for a process that has not received it. */
     runWhenCommitted(): void;

@@ -8,11 +8,15 @@ const scope_js_1 = require("../values/scope.js");
 const time_js_1 = require("../values/time.js");
 const warnings_js_1 = require("../values/warnings.js");
 const verdict_js_1 = require("./verdict.js");
+// A transaction that is still open after this time may be waiting for a framework's hook.
+const HOOK_WAIT_MS = 5000;
 class CommitHooks {
     fate;
     links;
     #hooks = [];
     #otherwise = patch_js_1.ignore;
+    #outcome;
+    #polling = false;
     constructor(fate, links) {
         this.fate = fate;
         this.links = links;
@@ -23,6 +27,32 @@ class CommitHooks {
         this.#hooks.unshift(hook);
         this.#otherwise = otherwise;
     }
+    #committed() {
+        if (!this.#outcome) {
+            const { resolve } = this.#outcome = (0, patch_js_1.deferred)();
+            this.add(() => { resolve(true); });
+        }
+        return this.#outcome.promise;
+    }
+    /** Undefined: the hook that waits for the outcome must run now, because the transaction may be waiting for it. */
+    async outcomeUnlessAwaited(awaited) {
+        const { fate } = this;
+        const committed = this.#committed();
+        const waitMs = Math.min(HOOK_WAIT_MS, fate.deadline.left / 2);
+        const isAwaited = await (0, time_js_1.finishesWithin)(Promise.race([awaited, committed]), waitMs);
+        if (fate.ended)
+            return committed;
+        if (isAwaited)
+            return undefined;
+        if (fate.doomed)
+            return false;
+        (0, warnings_js_1.warn)(`a callback of Knex's executionPromise runs before the outcome of transaction ${fate.gtrid}, which may be ` +
+            'waiting for it: use tx.afterCommit for a commit hook, and await for anything else');
+        return undefined;
+    }
+    /** Called after an attempt to end the transaction. Without polling, the hooks that have not run never will. */
+    close() { if (this.fate.ended && !this.#polling)
+        this.#outcome?.resolve(false); }
     async run() {
         for (const hook of this.#hooks.splice(0)) {
             await (0, scope_js_1.outside)(hook).catch((error) => {
@@ -34,9 +64,13 @@ class CommitHooks {
     runWhenCommitted() {
         if (this.#hooks.length === 0)
             return;
+        this.#polling = true;
         this.links.activity.poll(this.#poll()).catch((error) => {
             (0, warnings_js_1.warn)(`transaction ${this.fate.gtrid} is not known to have committed: its after-commit hooks did not run`, error);
-        }).finally(this.#otherwise);
+        }).finally(() => {
+            this.#otherwise();
+            this.#outcome?.resolve(false);
+        });
     }
     async #poll() {
         const { fate: { gtrid, deadline }, links } = this;

@@ -23,7 +23,7 @@ const afterTick = () => new Promise((resolve) => { (0, timers_js_1.nextTick)(res
 /** A transaction across several databases. */
 class Transaction {
     #branches = new Map();
-    #openId = (0, node_crypto_1.randomUUID)();
+    #openId;
     #opens = 0;
     #ending;
     #fate;
@@ -32,6 +32,8 @@ class Transaction {
     #promotion;
     /** @internal */
     hooks;
+    /** @internal `checkWork` has run, and the application has not been called since. */
+    workChecked = false;
     #runningFunctions = 0;
     /** @internal */
     enlistments;
@@ -189,6 +191,7 @@ class Transaction {
         const outcome = await this.#ending.commit(options).catch((error) => {
             if (error instanceof errors_js_1.UnknownOutcomeError && !this.#fate.local)
                 this.hooks.runWhenCommitted();
+            this.hooks.close();
             throw error;
         });
         this.enlistments.suspended = this.#runningFunctions > 0;
@@ -200,10 +203,14 @@ class Transaction {
         this.#refuseInScope('rollback');
         this.enlistments.warnIfUnreached();
         await this.#ending.rollbackByCaller();
+        this.hooks.close();
     }
     /** Rolls back unless commit or rollback was called, and releases the connections. A connection that may still hold a
      * branch is closed. Never rejects. */
-    async close() { await this.#ending.close(); }
+    async close() {
+        await this.#ending.close();
+        this.hooks.close();
+    }
     /** @internal Commit was sent, whatever came of it. */
     get commitSent() { return this.#fate.commitSent; }
     /** @internal The function of the transaction threw: rolls back, and answers what to throw. */
@@ -235,11 +242,8 @@ class Transaction {
         });
         this.hooks.runWhenCommitted();
     }
-    /** Stops accepting work, and prevents the commit if any has failed or is unfinished. */
-    async #endWork() {
-        if (this.#fate.ended)
-            return;
-        this.enlistments.warnIfUnreached();
+    /** @internal Prevents the commit if any work has failed or is unfinished. */
+    async checkWork() {
         const { guards } = this.enlistments;
         await this.#operations.drain();
         for (const guard of guards)
@@ -248,12 +252,25 @@ class Transaction {
         // check precedes any I/O, so that a running statement cannot finish unnoticed.
         for (const turn of [afterTick, timers_js_1.nextTurn]) {
             await turn();
-            if (this.#fate.signal.aborted)
-                this.#fate.doom('CLIENT_ROLLBACK', this.#fate.signal.reason);
-            for (const guard of guards)
-                guard.checkComplete();
-            this.#operations.checkComplete();
+            this.#checkComplete();
         }
+    }
+    #checkComplete() {
+        if (this.#fate.signal.aborted)
+            this.#fate.doom('CLIENT_ROLLBACK', this.#fate.signal.reason);
+        for (const guard of this.enlistments.guards)
+            guard.checkComplete();
+        this.#operations.checkComplete();
+    }
+    /** Stops accepting work. */
+    async #endWork() {
+        if (this.#fate.ended)
+            return;
+        this.enlistments.warnIfUnreached();
+        if (this.workChecked)
+            this.#checkComplete();
+        else
+            await this.checkWork();
         if (this.#fate.enforcesDeadline && this.remainingMs === 0)
             this.#fate.expire();
         // A branch that is prepared now would keep its locks until the deadline.
@@ -287,7 +304,7 @@ class Transaction {
                 yield read(row);
         }
     }
-    #nextOpenId() { return `${this.#openId}.${++this.#opens}`; }
+    #nextOpenId() { return `${this.#openId ??= (0, node_crypto_1.randomUUID)()}.${++this.#opens}`; }
     #branch(resource, options = {}) {
         let branch = this.#branches.get(resource);
         if (!branch) {

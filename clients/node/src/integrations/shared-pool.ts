@@ -31,6 +31,11 @@ export class SharedPool implements Pool {
     });
   }
 
+  /** Whether the running code is in a transaction whose checkouts share one connection of this pool. */
+  isShared(): boolean {
+    return (currentScope()?.opening as Member | undefined)?.stage !== 'opening' && this.#scope() !== undefined;
+  }
+
   /** As `borrow`, but uses the pool's own method outside a transaction. */
   async checkOut(original: () => unknown): Promise<object> {
     return this.borrow() ?? this.watch(await unscoped(original) as object);

@@ -2,6 +2,7 @@
 import {checkSupported} from '../values/library-internals.js';
 import {patch} from '../values/patch.js';
 import {inLocalCall, unscoped} from '../values/scope.js';
+import {warn} from '../values/warnings.js';
 import {SharedPool, transactionOf} from './shared-pool.js';
 
 interface Pooled { release: (closed?: boolean) => void }
@@ -42,6 +43,22 @@ function deferCommitEvent(source: DataSource, runner: QueryRunner): QueryRunner 
   return runner;
 }
 
+/**
+ * typeorm-transactional exports neither its hooks nor the propagation of a call, and its REQUIRES_NEW is the same call
+ * as its NESTED. Programs that use neither are correct, so this can only warn. The library replaces the property
+ * `manager` with a getter.
+ */
+function warnOfTransactional(source: DataSource): () => void {
+  let warned = false;
+  return () => {
+    if (warned || !Object.getOwnPropertyDescriptor(source, 'manager')?.get) return;
+    warned = true;
+    warn('on an attached DataSource, a transaction of typeorm-transactional is a savepoint: runOnTransactionCommit ' +
+      'does not wait for the global commit, and REQUIRES_NEW is rolled back with it. Use ' +
+      'currentTransaction().afterCommit(hook) and outside(work)');
+  };
+}
+
 export function shareTypeorm(source: DataSource): SharedPool {
   checkSupported('TypeORM', source);
   const {driver, options} = source;
@@ -59,9 +76,13 @@ export function shareTypeorm(source: DataSource): SharedPool {
     });
   }
   patch(driver, 'createQueryRunner', (original, args) => deferCommitEvent(source, original(...args) as QueryRunner));
+  const warnOnce = warnOfTransactional(source);
   // Entity listeners and subscribers run inside the local transaction of these methods.
   for (const method of ['transaction', 'save', 'remove', 'softRemove', 'recover']) {
-    patch(source.manager, method, (original, args) => inLocalCall(() => original(...args)));
+    patch(source.manager, method, (original, args) => inLocalCall(() => {
+      if (method === 'transaction' && shared.isShared()) warnOnce();
+      return original(...args);
+    }));
   }
   return shared;
 }

@@ -3,15 +3,20 @@ import type {Fate} from '../branch/fate.js';
 import type {Links} from '../branch/links.js';
 import {Get, type GetReply} from '../generated/messages.js';
 import {heuristicOutcome} from '../values/errors.js';
-import {ignore} from '../values/patch.js';
-import {outside} from '../values/scope.js';
-import {Deadline, rethrowInterrupted} from '../values/time.js';
+import {deferred, ignore} from '../values/patch.js';
+import {outside, type OutcomeSource} from '../values/scope.js';
+import {Deadline, finishesWithin, rethrowInterrupted} from '../values/time.js';
 import {warn} from '../values/warnings.js';
 import {verdictIn, verdictRequest} from './verdict.js';
 
-export class CommitHooks {
+// A transaction that is still open after this time may be waiting for a framework's hook.
+const HOOK_WAIT_MS = 5000;
+
+export class CommitHooks implements OutcomeSource {
   readonly #hooks: (() => unknown)[] = [];
   #otherwise = ignore;
+  #outcome: ReturnType<typeof deferred<boolean>> | undefined;
+  #polling = false;
 
   constructor(readonly fate: Fate, readonly links: Links) {}
 
@@ -22,6 +27,31 @@ export class CommitHooks {
     this.#hooks.unshift(hook);
     this.#otherwise = otherwise;
   }
+
+  #committed(): Promise<boolean> {
+    if (!this.#outcome) {
+      const {resolve} = this.#outcome = deferred<boolean>();
+      this.add(() => { resolve(true); });
+    }
+    return this.#outcome.promise;
+  }
+
+  /** Undefined: the hook that waits for the outcome must run now, because the transaction may be waiting for it. */
+  async outcomeUnlessAwaited(awaited: Promise<undefined>): Promise<boolean | undefined> {
+    const {fate} = this;
+    const committed = this.#committed();
+    const waitMs = Math.min(HOOK_WAIT_MS, fate.deadline.left / 2);
+    const isAwaited = await finishesWithin(Promise.race([awaited, committed]), waitMs);
+    if (fate.ended) return committed;
+    if (isAwaited) return undefined;
+    if (fate.doomed) return false;
+    warn(`a callback of Knex's executionPromise runs before the outcome of transaction ${fate.gtrid}, which may be ` +
+      'waiting for it: use tx.afterCommit for a commit hook, and await for anything else');
+    return undefined;
+  }
+
+  /** Called after an attempt to end the transaction. Without polling, the hooks that have not run never will. */
+  close(): void { if (this.fate.ended && !this.#polling) this.#outcome?.resolve(false); }
 
   async run(): Promise<void> {
     for (const hook of this.#hooks.splice(0)) {
@@ -34,9 +64,13 @@ export class CommitHooks {
   /** Polls for the outcome in the background, for a process that has not received it. */
   runWhenCommitted(): void {
     if (this.#hooks.length === 0) return;
+    this.#polling = true;
     this.links.activity.poll(this.#poll()).catch((error: unknown) => {
       warn(`transaction ${this.fate.gtrid} is not known to have committed: its after-commit hooks did not run`, error);
-    }).finally(this.#otherwise);
+    }).finally(() => {
+      this.#otherwise();
+      this.#outcome?.resolve(false);
+    });
   }
 
   async #poll(): Promise<void> {

@@ -46,7 +46,7 @@ const afterTick = (): Promise<void> => new Promise((resolve) => { nextTick(resol
 /** A transaction across several databases. */
 export class Transaction<Own extends Connections = Connections> {
   readonly #branches = new Map<string, AgentBranch>();
-  readonly #openId = randomUUID();
+  #openId: string | undefined;
   #opens = 0;
   readonly #ending: Ending;
 
@@ -56,6 +56,8 @@ export class Transaction<Own extends Connections = Connections> {
   readonly #promotion: Promotion | undefined;
   /** @internal */
   readonly hooks: CommitHooks;
+  /** @internal `checkWork` has run, and the application has not been called since. */
+  workChecked = false;
   #runningFunctions = 0;
   /** @internal */
   readonly enlistments: Enlistments;
@@ -227,6 +229,7 @@ export class Transaction<Own extends Connections = Connections> {
     if (this.#fate.origin !== 'joined') await this.#endWork();
     const outcome = await this.#ending.commit(options).catch((error: unknown) => {
       if (error instanceof UnknownOutcomeError && !this.#fate.local) this.hooks.runWhenCommitted();
+      this.hooks.close();
       throw error;
     });
     this.enlistments.suspended = this.#runningFunctions > 0;
@@ -239,11 +242,15 @@ export class Transaction<Own extends Connections = Connections> {
     this.#refuseInScope('rollback');
     this.enlistments.warnIfUnreached();
     await this.#ending.rollbackByCaller();
+    this.hooks.close();
   }
 
   /** Rolls back unless commit or rollback was called, and releases the connections. A connection that may still hold a
    * branch is closed. Never rejects. */
-  async close(): Promise<void> { await this.#ending.close(); }
+  async close(): Promise<void> {
+    await this.#ending.close();
+    this.hooks.close();
+  }
 
   /** @internal Commit was sent, whatever came of it. */
   get commitSent(): boolean { return this.#fate.commitSent; }
@@ -279,10 +286,8 @@ export class Transaction<Own extends Connections = Connections> {
     this.hooks.runWhenCommitted();
   }
 
-  /** Stops accepting work, and prevents the commit if any has failed or is unfinished. */
-  async #endWork(): Promise<void> {
-    if (this.#fate.ended) return;
-    this.enlistments.warnIfUnreached();
+  /** @internal Prevents the commit if any work has failed or is unfinished. */
+  async checkWork(): Promise<void> {
     const {guards} = this.enlistments;
     await this.#operations.drain();
     for (const guard of guards) await guard.drainStream();
@@ -290,10 +295,22 @@ export class Transaction<Own extends Connections = Connections> {
     // check precedes any I/O, so that a running statement cannot finish unnoticed.
     for (const turn of [afterTick, nextTurn]) {
       await turn();
-      if (this.#fate.signal.aborted) this.#fate.doom('CLIENT_ROLLBACK', this.#fate.signal.reason);
-      for (const guard of guards) guard.checkComplete();
-      this.#operations.checkComplete();
+      this.#checkComplete();
     }
+  }
+
+  #checkComplete(): void {
+    if (this.#fate.signal.aborted) this.#fate.doom('CLIENT_ROLLBACK', this.#fate.signal.reason);
+    for (const guard of this.enlistments.guards) guard.checkComplete();
+    this.#operations.checkComplete();
+  }
+
+  /** Stops accepting work. */
+  async #endWork(): Promise<void> {
+    if (this.#fate.ended) return;
+    this.enlistments.warnIfUnreached();
+    if (this.workChecked) this.#checkComplete();
+    else await this.checkWork();
     if (this.#fate.enforcesDeadline && this.remainingMs === 0) this.#fate.expire();
     // A branch that is prepared now would keep its locks until the deadline.
     if (this.#links.activity.closed.aborted) this.#fate.doom('CLIENT_ROLLBACK', clientClosed());
@@ -326,7 +343,7 @@ export class Transaction<Own extends Connections = Connections> {
     }
   }
 
-  #nextOpenId(): string { return `${this.#openId}.${++this.#opens}`; }
+  #nextOpenId(): string { return `${this.#openId ??= randomUUID()}.${++this.#opens}`; }
 
   #branch(resource: string, options: BranchOptions = {}): AgentBranch {
     let branch = this.#branches.get(resource);

@@ -2,6 +2,7 @@
 import '../system/all.mjs';
 import '../system/applications.mjs';
 import './orms.mjs';
+import './hooks.mjs';
 import './applications.mjs';
 import './replicas.mjs';
 import './first-use.mjs';
