@@ -28,6 +28,8 @@ export interface Framework {
     run(work: Work, options: object | undefined, committed: () => boolean): unknown;
     /** The instance leads to its pool, so the application need not pass that to `client.manage`. */
     readonly owner?: object | undefined;
+    /** It may call the application's listeners between the end of `work` and COMMIT. */
+    readonly flushes?: boolean;
     /** Whether application code may be waiting for the end of the transaction. */
     hasHooks?(): boolean;
     /** Those hooks may send statements on the transaction's connection. */

@@ -21,6 +21,16 @@ async function inSavepoint(send, work) {
     }
     await send(`RELEASE SAVEPOINT ${name}`);
 }
+/** Prisma would commit `$transaction([...])` independently, even on the client of a transaction. That is refused. */
+function interactively(db, work, options) {
+    return db.$transaction((tx) => {
+        const nest = (inner, innerOptions) => typeof inner === 'function' ?
+            interactively(tx, inner, innerOptions) :
+            Promise.reject((0, errors_js_1.invalid)('$transaction([...]) would commit independently of the scope: await the calls one after ' +
+                'another, or pass a function'));
+        return work(new Proxy(tx, { get: (_, name) => name === '$transaction' ? nest : Reflect.get(tx, name) }));
+    }, options);
+}
 function kysely(db) {
     const raw = (sql) => db.executeQuery({ sql, parameters: [], query: { kind: 'RawNode', sqlFragments: [sql], parameters: [] } });
     return { run: (work, options = {}) => {
@@ -54,7 +64,7 @@ function typeorm(manager, owner) {
     const hooks = owner.subscribers.some((one) => (0, patch_js_1.can)(one, 'afterTransactionCommit') ||
         (0, patch_js_1.can)(one, 'afterTransactionRollback'));
     return {
-        owner, hasHooks: () => hooks, hooksUseConnection: hooks,
+        owner, hasHooks: () => hooks, hooksUseConnection: hooks, flushes: true,
         run: (work, options = {}) => {
             (0, options_js_1.checkOptions)('transactionOptions', options, { isolationLevel: 'string' });
             const { isolationLevel } = options;
@@ -91,9 +101,9 @@ function pool(owner, checkOut, postgres) {
 function frameworkOf(resource, source, testMode) {
     const db = Object(source);
     if ((0, patch_js_1.can)(db, '$transaction'))
-        return { run: (work, options) => db.$transaction(work, options) };
+        return { run: (work, options) => interactively(db, work, options) };
     if ((0, patch_js_1.can)(db, 'transactional')) {
-        return { run: (work, options) => db.transactional(work, { ...options }), hasHooks: () => true };
+        return { run: (work, options) => db.transactional(work, { ...options }), hasHooks: () => true, flushes: true };
     }
     if ((0, patch_js_1.can)(db, 'selectFrom'))
         return kysely(db);

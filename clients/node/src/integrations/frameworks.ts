@@ -26,6 +26,8 @@ export interface Framework {
   run(work: Work, options: object | undefined, committed: () => boolean): unknown;
   /** The instance leads to its pool, so the application need not pass that to `client.manage`. */
   readonly owner?: object | undefined;
+  /** It may call the application's listeners between the end of `work` and COMMIT. */
+  readonly flushes?: boolean;
   /** Whether application code may be waiting for the end of the transaction. */
   hasHooks?(): boolean;
   /** Those hooks may send statements on the transaction's connection. */
@@ -45,6 +47,17 @@ async function inSavepoint(send: (sql: string) => unknown, work: () => Promise<v
     throw error;
   }
   await send(`RELEASE SAVEPOINT ${name}`);
+}
+
+/** Prisma would commit `$transaction([...])` independently, even on the client of a transaction. That is refused. */
+function interactively(db: Methods<'$transaction'>, work: (tx: object) => unknown, options: unknown): unknown {
+  return db.$transaction((tx: Methods<'$transaction'>) => {
+    const nest = (inner: unknown, innerOptions: unknown): unknown => typeof inner === 'function' ?
+      interactively(tx, inner as Work, innerOptions) :
+      Promise.reject(invalid('$transaction([...]) would commit independently of the scope: await the calls one after ' +
+        'another, or pass a function'));
+    return work(new Proxy(tx, {get: (_, name): unknown => name === '$transaction' ? nest : Reflect.get(tx, name)}));
+  }, options);
 }
 
 function kysely(db: Methods<'transaction' | 'executeQuery'> & {isTransaction?: boolean}): Framework {
@@ -83,7 +96,7 @@ function typeorm(manager: Methods<'transaction'>, owner: {subscribers: readonly 
   const hooks = owner.subscribers.some((one) => can(one, 'afterTransactionCommit') ||
     can(one, 'afterTransactionRollback'));
   return {
-    owner, hasHooks: () => hooks, hooksUseConnection: hooks,
+    owner, hasHooks: () => hooks, hooksUseConnection: hooks, flushes: true,
     run: (work, options = {}) => {
       checkOptions('transactionOptions', options, {isolationLevel: 'string'});
       const {isolationLevel} = options as {isolationLevel?: string};
@@ -123,9 +136,9 @@ function pool(owner: object, checkOut: () => unknown, postgres: boolean): Framew
 export function frameworkOf(resource: string, source: unknown, testMode: boolean): Framework {
   const db = Object(source) as Methods<'$transaction' | 'transactional' | 'transaction' | 'connect' | 'getConnection'> &
     Record<'client' | '$client' | 'sequelize' | 'dataSource' | 'connection', object | undefined>;
-  if (can(db, '$transaction')) return {run: (work, options) => db.$transaction(work, options)};
+  if (can(db, '$transaction')) return {run: (work, options) => interactively(db, work, options)};
   if (can(db, 'transactional')) {
-    return {run: (work, options) => db.transactional(work, {...options}), hasHooks: () => true};
+    return {run: (work, options) => db.transactional(work, {...options}), hasHooks: () => true, flushes: true};
   }
   if (can(db, 'selectFrom')) return kysely(db as never);
   if (can(db, 'getQueryInterface')) return sequelize(db);

@@ -73,6 +73,16 @@ test('differential: tables in two databases and two services behave like tables 
   }
 });
 
+test('differential: interactive transactions behave alike on an attached pool', async (t) => {
+  const [plain, db] = [await open(t, 'bank_pg'), await open(t, 'bank_pg', (pool) => client.attach('bank_pg', pool))];
+  for (const seed of SEEDS) {
+    const program = generate(seed, ALL_STEPS.filter((kind) => kind !== 'swallow' && kind !== 'cleanup'));
+    const actual =
+      await play(program, ['bank_pg'], (work) => client.transaction(() => db.$transaction((tx) => work(both(tx)))));
+    assert.deepEqual({seed, ...actual}, {seed, ...await playPlainly(program, 'bank_pg', plain)});
+  }
+});
+
 test("differential: it finds that an older release runs Prisma's calls in another request's transaction", async (t) => {
   if (!RELEASED_CLIENT) return t.skip('RELEASED_CLIENT is not set');
   const {Client} = await import(pathToFileURL(`${RELEASED_CLIENT}/dist/index.mjs`));

@@ -1,7 +1,7 @@
 // client.scope with Prisma and MikroORM, whose releases need a current Node.js.
 import assert from 'node:assert/strict';
 import {withTypeorm} from '../frameworks/models.mjs';
-import {assertKept, client, fail, ignore, RESOURCES, test, waitUntil} from '../system/fixture.mjs';
+import {assertKept, client, fail, gate, ignore, RESOURCES, test, waitUntil} from '../system/fixture.mjs';
 import {contract, hooks} from './contract.mjs';
 import {assertBoth, withoutServers} from './fixture.mjs';
 import {withMikroOrm} from './mikro-orm.mjs';
@@ -35,6 +35,16 @@ test("scope: Prisma's timeout rolls back every database", async (t) => {
   await assertBoth([]);
 });
 
+test("scope: the array form of Prisma's $transaction is refused, also in a nested transaction", async (t) => {
+  const {source} = await open(t, withPrisma, 'bank_pg');
+  const array = (tx) => tx.$transaction([1, 2].map((id) => tx.items.create({data: {id, n: 0}})));
+  for (const work of [array, (tx) => tx.$transaction(array)]) {
+    await assert.rejects(client.scope({bank_pg: source}, (all) => work(all.bank_pg)), /would commit independently/);
+  }
+  await client.scope({bank_pg: source}, ({bank_pg}) => bank_pg.$executeRaw`INSERT INTO items VALUES (${3}, 0)`);
+  await assertKept('bank_pg', [3]);
+});
+
 test('scope: Prisma on a pool that the client does not know is refused', async (t) => {
   const {db, close} = withPrisma(true);
   t.after(close);
@@ -58,11 +68,56 @@ test('the test mode works on SQLite, and nests in a transaction of Prisma', asyn
   await assertKept('bank_pg', []);
 });
 
-test('Prisma on an attached pool is refused', async (t) => {
-  const {source, add, close} = withPrisma(true);
-  t.after(close);
-  client.attach('bank_pg', source);
-  await assert.rejects(client.transaction(() => add(1).catch(ignore)), /use client\.scope/);
-  await add(2);
-  await assertKept('bank_pg', [2]);
+function attachPrisma(t) {
+  const model = withPrisma(true);
+  t.after(model.close);
+  client.attach('bank_pg', model.source);
+  return model;
+}
+
+// This fails if a new Prisma changes the form of its queries or the timing of its transactions.
+test('Prisma on an attached pool: calls outside an interactive transaction are refused', async (t) => {
+  const {db, add} = attachPrisma(t);
+  const create = (id) => db.items.create({data: {id, n: 0}});
+  for (const call of [
+    () => db.items.findUnique({where: {id: 1}}), () => db.$transaction([create(2)]),
+    () => db.$transaction([create(2), create(3)], {isolationLevel: 'ReadCommitted'}),
+    () => db.$transaction([db.$executeRaw`DELETE FROM items`, create(2)]),
+  ]) {
+    const first = () => db.$transaction((tx) => add(1, tx));
+    await assert.rejects(client.transaction(() => first().then(call).catch(ignore)), /client\.scope/);
+    await assert.rejects(client.transaction(() => call().catch(ignore)), /client\.scope/);
+  }
+  await db.$transaction([create(4)]);
+  await assertKept('bank_pg', [4]);
+});
+
+test('Prisma on an attached pool: interactive transactions follow their request', async (t) => {
+  const {db, add} = attachPrisma(t);
+  const ids = [0, 10, 20, 30, 40, 50];
+  const results = await Promise.allSettled(ids.map((id) => client.transaction(async () => {
+    await db.$transaction((tx) => add(id, tx));
+    await db.$transaction((tx) => Promise.all([add(id + 1, tx), tx.items.findUniqueOrThrow({where: {id}})]),
+      id > 20 ? {isolationLevel: 'ReadCommitted'} : {});
+    await db.$transaction((tx) => tx.$executeRaw`INSERT INTO items VALUES (${id + 2}, 0)`.then(fail)).catch(ignore);
+    await db.$transaction(async () => undefined);
+    if (id % 20) fail();
+  })));
+  assert.deepEqual(results.map(({reason}) => reason?.message), ids.map((id) => id % 20 ? 'mine' : undefined));
+  await assertKept('bank_pg', [0, 1, 20, 21, 40, 41]);
+});
+
+test("Prisma on an attached pool: another request's batch does not run in an interactive transaction", async (t) => {
+  const {db, add} = attachPrisma(t);
+  const sameTick = gate();
+  const other = sameTick.then(ignore).then(ignore).then(() => db.items.findUnique({where: {id: 1}}));
+  const refused = assert.rejects(other);
+  await assert.rejects(client.transaction(() => db.$transaction(async (tx) => {
+    await add(1, tx);
+    const mine = tx.items.count().then(ignore);
+    sameTick.open();
+    await Promise.all([mine, refused]);
+  })), /client\.scope/);
+  await refused;
+  await assertKept('bank_pg', []);
 });

@@ -8,6 +8,7 @@ const time_js_1 = require("../../values/time.js");
 const timers_js_1 = require("../../values/timers.js");
 const checkouts_js_1 = require("./checkouts.js");
 const local_transactions_js_1 = require("./local-transactions.js");
+const prisma_js_1 = require("./prisma.js");
 const screen_js_1 = require("./screen.js");
 const sql_js_1 = require("./sql.js");
 // A local transaction that is idle may be waiting for the very statement that waits for it. After these times a
@@ -16,9 +17,6 @@ const READ_WAIT_MS = 100;
 const WRITE_WAIT_MS = 10_000;
 const STREAM_DRAIN_MS = 5000;
 const STOP_WAIT_MS = 1000;
-const PRISMA_REFUSED = "Prisma runs the calls of concurrent requests in one request's context, so it cannot use an " +
-    'attached or enlisted pool: use client.scope({resource: prisma}, work) and client.manage(pool). If this ' +
-    'query is not from Prisma, pass its values only as the second argument';
 const CONTROL = new Set(['begin', 'commit', 'rollback', 'set-transaction', 'set-default']);
 class Guard {
     resource;
@@ -35,7 +33,9 @@ class Guard {
     /** The application has submitted a statement. */
     used = false;
     #locals;
-    #sharing = new checkouts_js_1.Checkouts(this.main);
+    /** Unset in a scope, whose connections are not shared. */
+    #sharing;
+    #prisma;
     #queue = [];
     #running;
     /** Fails the statement that the driver is running. */
@@ -58,7 +58,10 @@ class Guard {
             localCalls, readOnly: false,
             submit: (operation) => {
                 const kind = operation.kind ?? (0, sql_js_1.classify)(operation.sql, (0, sql_js_1.defaultSyntax)(this.session.postgres));
-                this.#queue.push({ operation, borrower, kind });
+                // Only a checkout is found through the asynchronous context.
+                const admitted = operation.fromPrisma && borrower !== this.main ?
+                    (this.#prisma ??= new prisma_js_1.PrismaCheckouts()).admit(borrower, operation, kind) : operation;
+                this.#queue.push({ operation: admitted ?? operation, borrower, kind, misrouted: !admitted });
                 this.used = true;
                 if (kind !== 'read' && !released && borrower !== this.main)
                     this.#checkouts.add(borrower);
@@ -69,7 +72,7 @@ class Guard {
                 this.#checkouts.delete(borrower);
                 if (discard)
                     this.#dirty = true;
-                this.#sharing.finish(borrower);
+                this.#sharing?.finish(borrower);
                 if (!this.#locals.has(borrower))
                     return;
                 const ending = [this.#running?.call, ...this.#queue].some((call) => call?.borrower === borrower);
@@ -197,7 +200,8 @@ class Guard {
                 read.overdue = true;
             if (reads.length === 0) {
                 this.#abort(`${(0, screen_js_1.excerpt)(this.#queue[0]?.operation.sql ?? '')} timed out waiting for an idle local ` +
-                    "transaction on the same connection: run it through that transaction's object, or after it");
+                    "transaction on the same connection: run it through that transaction's object, or after it. If it " +
+                    'must commit independently, wrap it in outside()');
             }
             this.#advance();
         }, reads.length > 0 ? READ_WAIT_MS : Math.min(WRITE_WAIT_MS, this.fate.deadline.left));
@@ -209,16 +213,17 @@ class Guard {
         // Only then is it known whether the transaction is serializable.
         if (this.session.native && !this.session.begun)
             await this.begin();
-        // Only a checkout is found through the asynchronous context.
-        if (operation.fromPrisma && borrower !== this.main)
-            throw this.#misuse(PRISMA_REFUSED);
+        if (call.misrouted)
+            throw this.#misuse(prisma_js_1.PRISMA_REFUSED);
         const screened = (0, screen_js_1.screen)(operation.sql, kind, this.session);
         if (typeof screened === 'string')
             throw this.#misuse(screened);
         if (!this.session.begun || this.#beginning)
             await this.begin();
+        if (!this.session.native)
+            this.#sharing ??= new checkouts_js_1.Checkouts(this.main);
         const refused = (screened && await screened()) ??
-            (this.session.native ? undefined : this.#sharing.admit(borrower, operation, kind, this.#locals.has(borrower)));
+            this.#sharing?.admit(borrower, operation, kind, this.#locals.has(borrower));
         if (refused)
             throw this.#misuse(refused);
         if (screened && kind === 'forbidden')

@@ -9,6 +9,7 @@ import {clearTimeout, nextTick, setTimeout} from '../../values/timers.js';
 import type {Fate} from '../fate.js';
 import {Checkouts} from './checkouts.js';
 import {LocalTransactions, type BranchSession} from './local-transactions.js';
+import {PRISMA_REFUSED, PrismaCheckouts} from './prisma.js';
 import {excerpt, screen} from './screen.js';
 import {classify, defaultSyntax, modesIn} from './sql.js';
 
@@ -19,16 +20,14 @@ const WRITE_WAIT_MS = 10_000;
 const STREAM_DRAIN_MS = 5000;
 const STOP_WAIT_MS = 1000;
 
-const PRISMA_REFUSED = "Prisma runs the calls of concurrent requests in one request's context, so it cannot use an " +
-  'attached or enlisted pool: use client.scope({resource: prisma}, work) and client.manage(pool). If this ' +
-  'query is not from Prisma, pass its values only as the second argument';
-
 const CONTROL = new Set<StatementKind>(['begin', 'commit', 'rollback', 'set-transaction', 'set-default']);
 
 interface Call {
   readonly operation: Operation;
   readonly borrower: Borrower;
   readonly kind: StatementKind;
+  /** It may belong to another request. */
+  readonly misrouted?: boolean;
   overdue?: boolean;
 }
 
@@ -44,7 +43,9 @@ export class Guard {
   /** The application has submitted a statement. */
   used = false;
   readonly #locals: LocalTransactions;
-  readonly #sharing = new Checkouts(this.main);
+  /** Unset in a scope, whose connections are not shared. */
+  #sharing: Checkouts | undefined;
+  #prisma: PrismaCheckouts | undefined;
   #queue: Call[] = [];
   #running: {readonly call: Call; readonly finished: Promise<void>} | undefined;
   /** Fails the statement that the driver is running. */
@@ -66,7 +67,10 @@ export class Guard {
       localCalls, readOnly: false,
       submit: (operation) => {
         const kind = operation.kind ?? classify(operation.sql, defaultSyntax(this.session.postgres));
-        this.#queue.push({operation, borrower, kind});
+        // Only a checkout is found through the asynchronous context.
+        const admitted = operation.fromPrisma && borrower !== this.main ?
+          (this.#prisma ??= new PrismaCheckouts()).admit(borrower, operation, kind) : operation;
+        this.#queue.push({operation: admitted ?? operation, borrower, kind, misrouted: !admitted});
         this.used = true;
         if (kind !== 'read' && !released && borrower !== this.main) this.#checkouts.add(borrower);
         this.#advance();
@@ -75,7 +79,7 @@ export class Guard {
         released = true;
         this.#checkouts.delete(borrower);
         if (discard) this.#dirty = true;
-        this.#sharing.finish(borrower);
+        this.#sharing?.finish(borrower);
         if (!this.#locals.has(borrower)) return;
         const ending = [this.#running?.call, ...this.#queue].some((call) => call?.borrower === borrower);
         if (!ending) {
@@ -201,7 +205,8 @@ export class Guard {
       for (const read of reads) read.overdue = true;
       if (reads.length === 0) {
         this.#abort(`${excerpt(this.#queue[0]?.operation.sql ?? '')} timed out waiting for an idle local ` +
-          "transaction on the same connection: run it through that transaction's object, or after it");
+          "transaction on the same connection: run it through that transaction's object, or after it. If it " +
+          'must commit independently, wrap it in outside()');
       }
       this.#advance();
     }, reads.length > 0 ? READ_WAIT_MS : Math.min(WRITE_WAIT_MS, this.fate.deadline.left));
@@ -213,13 +218,13 @@ export class Guard {
     await Promise.resolve();  // #advance records the call as running first.
     // Only then is it known whether the transaction is serializable.
     if (this.session.native && !this.session.begun) await this.begin();
-    // Only a checkout is found through the asynchronous context.
-    if (operation.fromPrisma && borrower !== this.main) throw this.#misuse(PRISMA_REFUSED);
+    if (call.misrouted) throw this.#misuse(PRISMA_REFUSED);
     const screened = screen(operation.sql, kind, this.session);
     if (typeof screened === 'string') throw this.#misuse(screened);
     if (!this.session.begun || this.#beginning) await this.begin();
+    if (!this.session.native) this.#sharing ??= new Checkouts(this.main);
     const refused = (screened && await screened()) ??
-      (this.session.native ? undefined : this.#sharing.admit(borrower, operation, kind, this.#locals.has(borrower)));
+      this.#sharing?.admit(borrower, operation, kind, this.#locals.has(borrower));
     if (refused) throw this.#misuse(refused);
     if (screened && kind === 'forbidden') kind = 'write';
     if (kind === 'write' || kind === 'select' || kind === 'savepoint') this.#locals.noteWork(borrower);
