@@ -66,6 +66,9 @@ class Members {
         const participant = this.participants[index];
         if (!participant) {
             this.#result = await this.body(this.#transactions, tx);
+            // A framework that has begun to commit hides an unfinished task: it waits for one statement and refuses the next.
+            await tx.checkWork();
+            tx.workChecked = !this.participants.some(({ framework }) => framework.flushes);
             return;
         }
         const { resource, framework, options } = participant;

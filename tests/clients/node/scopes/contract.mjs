@@ -1,8 +1,8 @@
 // What client.scope guarantees for every kind of source.
 import assert from 'node:assert/strict';
 import {AsyncResource} from 'node:async_hooks';
-import {ABORTED, assertKept, client, fail, gate, ignore, observe, outside, POSTGRESQL_URL, test, waitUntil}
-  from '../system/fixture.mjs';
+import {ABORTED, assertKept, client, fail, gate, ignore, MARIADB_URL, observe, outside, POSTGRESQL_URL, test,
+  waitUntil} from '../system/fixture.mjs';
 import {PG_STATUS_QUERY, relayTo} from '../system/relay.mjs';
 import {assertBoth, otherThan, withoutServers} from './fixture.mjs';
 import {open, withPool} from './models.mjs';
@@ -88,7 +88,46 @@ export function contract(create, resource) {
     await assertKept(resource, [2]);
   });
 
-  if (!postgres) return;
+  scenario('a task that is not awaited commits nothing after the end', async ({add, scope}) => {
+    const resume = gate();
+    let task;
+    for (const [id, end] of [[1, ignore], [2, fail]]) {
+      await scope(async (mine) => {
+        await add(id, mine);
+        task = Promise.all([task, assert.rejects(resume.then(() => add(10 + id, mine)))]);
+        end();
+      }).catch((error) => assert.match(error.message, /mine/));
+    }
+    resume.open();
+    await task;
+    await assertKept(resource, [1]);
+  });
+
+  scenario('a task whose statements keep running prevents the commit', async ({add, scope}) => {
+    let task;
+    const endless = async (mine) => { for (let id = 2; ; ++id) await add(id, mine); };
+    await assert.rejects(scope(async (mine) => {
+      await add(1, mine);
+      task = assert.rejects(endless(mine));
+    }));
+    await task;
+    await assertKept(resource, []);
+  });
+
+  if (!postgres) {
+    // A count of all round trips would include the pings and new connections of some pools.
+    test(`scope, ${create.name}: MariaDB gets XA END with the commit, and one query for its version`, async (t) => {
+      if (process.env.ASSENT_TEST_MYSQL) return t.skip('MySQL has no compound statements');
+      const relay = await relayTo(t, MARIADB_URL);
+      const {source, add} = await open(t, create, resource, relay.url);
+      for (const id of [1, 2, 3, 4]) await client.scope({bank_my: source}, (all) => add(id, all.bank_my));
+      const trips = relay.take();
+      const count = (name) => trips.filter((one) => one === name).length;
+      assert.deepEqual(['BEGIN', 'XA END', 'COMMIT PREPARED'].map(count), [4, 0, 4]);
+      assert(count('version') <= 2, 'the pool has two connections');
+    });
+    return;
+  }
 
   test(`scope, ${create.name}: PostgreSQL gets no extra round trip`, async (t) => {
     const relay = await relayTo(t, POSTGRESQL_URL);

@@ -1,3 +1,4 @@
 // The tests of client.scope for the oldest modules, which include neither Prisma nor MikroORM.
 import './pools.mjs';
 import './orms.mjs';
+import './unawaited.mjs';
