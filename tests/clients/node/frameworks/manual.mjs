@@ -9,7 +9,7 @@ import {tmpdir} from 'node:os';
 import {resolve} from 'node:path';
 import {fileURLToPath} from 'node:url';
 import {promisify} from 'node:util';
-import {assertKept, awaitSnapshots, observe, test} from '../system/fixture.mjs';
+import {assertKept, awaitSnapshots, observe, OPTIONS, test} from '../system/fixture.mjs';
 
 const here = (path) => fileURLToPath(new URL(path, import.meta.url));
 const MODULES = resolve(createRequire(import.meta.url).resolve('typescript/package.json'), '../..');
@@ -48,6 +48,16 @@ for (const text of ['new Sequelize', 'new Kysely', 'client.lock', 'client.batch'
     return assertCredits(() => node(example(text)));
   });
 }
+
+test('examples/node/scope.mjs', async (t) => {
+  const {cwd, node} = project(t);
+  cpSync(here('../../../../examples/node/scope.mjs'), `${cwd}/scope.mjs`);
+  const env = {ASSENT_COORDINATORS: OPTIONS.coordinators.join(), ASSENT_AGENTS: Object.values(OPTIONS.agents).join()};
+  await assertCredits(async () => {
+    await assert.rejects(node(['scope.mjs', '--to', '999999'], env), {code: 1, stderr: /999999 does not exist/});
+    assert.equal((await node(['scope.mjs'], env)).stdout, 'COMMITTED\n');
+  });
+});
 
 test("the manual's Express service", async (t) => {
   const {cwd, example, node} = project(t);
