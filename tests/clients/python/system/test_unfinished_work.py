@@ -74,6 +74,7 @@ class Tasks(EntriesTest):
         async def main(client: Any) -> None:
             with self.assertRaisesRegex(assent.Aborted, REFUSAL):
                 async with client.transaction() as tx:
+                    await tx.promote()
                     status = await post(assent.asgi.Middleware(app, client), "/", tx.headers())
             self.assertEqual(status, 409)
 
