@@ -88,6 +88,40 @@ final class LocalFirstTest extends Bank {
   }
 
   @Test
+  @DisabledIfEnvironmentVariable(named = "ASSENT_TEST_MYSQL", matches = ".*",
+      disabledReason = "MySQL has no compound statements outside routines")
+  void mariadbCommitsInOneRoundTrip() throws Exception {
+    HikariDataSource pool = pool(MY);
+    pool.setMaximumPoolSize(1);
+    begin();
+    run(new AssentDataSource(client, MY, pool), insert("a"));
+    relays.get(MY).takeRequests();
+    manager.commit();
+    assertEquals(1,
+        relays.get(MY).takeRequests().stream().filter(sql -> sql.contains("XA ")).count());
+    assertKept("", "a");
+  }
+
+  @Test
+  void aDeadlockOnTheDriversConnectionIsAnAbort() throws Exception {
+    observe(MY, insert("a") + ", ('b')");
+    begin();
+    try (Connection connection = my.getConnection(); Connection rival = direct(MY)) {
+      run(connection, "UPDATE kept SET n = 1 WHERE id = 'a'");
+      rival.setAutoCommit(false);
+      run(rival, insert("c") + ", ('d'), ('e')"); // InnoDB rolls back the smaller transaction.
+      run(rival, "UPDATE kept SET n = 2 WHERE id = 'b'");
+      Future<?> waiter = inThread(() -> run(rival, "UPDATE kept SET n = 2 WHERE id = 'a'"));
+      Connection raw = connection.unwrap(rival.getClass());
+      assertThrows(SQLException.class, () -> run(raw, "UPDATE kept SET n = 1 WHERE id = 'b'"));
+      waiter.get();
+      rival.rollback();
+    }
+    assertThrows(RollbackException.class, manager::commit);
+    assertEquals(List.of("0"), observe(MY, "SELECT count(n) FROM kept"));
+  }
+
+  @Test
   void notifyAndTemporaryTablesWorkAfterAnyHistory() throws Exception {
     warmUp(pg, my);
     for (int i = 0; i < 2; i++) {
@@ -320,13 +354,27 @@ final class LocalFirstTest extends Bank {
   @ParameterizedTest
   @ValueSource(strings = {PG, MY})
   void anExplicitTimeoutApplies(String resource) throws Exception {
-    run(source(resource), "SELECT 1"); // Starts the pool.
-    manager.setTransactionTimeout(2);
-    begin();
-    run(source(resource), insert("a"));
+    for (int seconds = 1; !beginAndInsertWithin(seconds, resource); seconds *= 2) {
+      assertThrows(RollbackException.class, manager::commit);
+    }
     waitUntil("it has expired", () -> manager.getStatus() == Status.STATUS_MARKED_ROLLBACK);
     assertEquals("", kept(resource));
     assertThrows(RollbackException.class, manager::commit);
+  }
+
+  /** False if the timeout came first, as it may on a busy machine. */
+  private boolean beginAndInsertWithin(int seconds, String resource) throws Exception {
+    manager.setTransactionTimeout(seconds);
+    manager.begin();
+    try {
+      run(source(resource), insert("a"));
+      return true;
+    } catch (SQLException e) {
+      if (manager.getStatus() != Status.STATUS_MARKED_ROLLBACK) {
+        throw e;
+      }
+      return false;
+    }
   }
 
   @Test

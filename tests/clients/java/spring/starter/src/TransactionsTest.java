@@ -288,6 +288,25 @@ final class TransactionsTest {
     assertAmounts(98, 100);
   }
 
+  @Test
+  void mariadbGetsOneRoundTripLess() throws Exception {
+    try (Relay relay = new Relay(MY.address())) {
+      Shop.Builder application = Shop.on(MY).set("spring.datasource.hikari.maximum-pool-size", 1)
+          .set("spring.datasource.hikari.connection-test-query", "SELECT 'pool'")
+          .set("spring.datasource.url", MY.url.replace(MY.address(), relay.address()));
+      assertEquals(roundTripsOfARead(application, relay) + 1,
+          roundTripsOfARead(application.withoutStarter(), relay));
+    }
+  }
+
+  private static long roundTripsOfARead(Shop.Builder builder, Relay relay) {
+    try (Shop application = builder.start()) {
+      relay.takeRequests();
+      application.transactional(one -> one.setReadOnly(true), () -> application.account(0));
+      return relay.takeRequests().stream().filter(sql -> !sql.contains("'pool'")).count();
+    }
+  }
+
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void aLostReplyToCommitIsNoRollback(boolean rollsBack) throws Exception {

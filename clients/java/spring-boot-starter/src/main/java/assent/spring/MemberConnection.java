@@ -2,7 +2,6 @@ package assent.spring;
 
 import assent.internal.api.ConnectionHandle;
 import java.lang.reflect.InvocationHandler;
-import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.sql.Connection;
@@ -57,6 +56,9 @@ final class MemberConnection implements InvocationHandler {
 
   void attach(SpringTransaction owner) {
     transaction = owner;
+    if (owner.definition().isReadOnly()) {
+      readOnly = null; // Spring has just asked for it. Enlisting applies it, and detach resets it.
+    }
   }
 
   void onCommit(Commit action) {
@@ -165,11 +167,7 @@ final class MemberConnection implements InvocationHandler {
 
   private static Object forward(Connection target, Method method, Object[] arguments)
       throws Throwable {
-    try {
-      return method.invoke(target, arguments);
-    } catch (InvocationTargetException e) {
-      throw e.getCause();
-    }
+    return Proxy.getInvocationHandler(target).invoke(target, method, arguments);
   }
 
   /** The pool's connection, ready for the next call. */

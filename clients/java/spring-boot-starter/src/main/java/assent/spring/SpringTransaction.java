@@ -105,8 +105,14 @@ final class SpringTransaction {
   }
 
   boolean isRollbackOnly() {
-    return holders.values().stream().anyMatch(ConnectionHolder::isRollbackOnly)
-        || contexts.stream().anyMatch(PersistenceUnit.Context::isRollbackOnly);
+    boolean marked = false;
+    for (ConnectionHolder holder : holders.values()) {
+      marked |= holder.isRollbackOnly();
+    }
+    for (PersistenceUnit.Context context : contexts) {
+      marked |= context.isRollbackOnly();
+    }
+    return marked;
   }
 
   void setRollbackOnly() {

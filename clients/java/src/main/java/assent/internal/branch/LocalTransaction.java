@@ -62,7 +62,10 @@ final class LocalTransaction {
     boolean sent = false;
     try {
       sql.checkStillOpen();
-      if (xid != null) {
+      if (xid != null && sql.session.isMariadb(lease.driver())) { // One round trip.
+        sent = true;
+        sql.run("BEGIN NOT ATOMIC XA END " + xid + "; XA COMMIT " + xid + " ONE PHASE; END");
+      } else if (xid != null) {
         sql.run("XA END " + xid);
         sent = true;
         sql.run("XA COMMIT " + xid + " ONE PHASE");
@@ -74,7 +77,9 @@ final class LocalTransaction {
       }
       return null;
     } catch (SQLException | RuntimeException e) {
-      if (sent && !DatabaseErrors.has(Condition.COMMIT_REJECTED, Phase.COMMIT, e)) {
+      // XA ROLLBACK succeeds only if the transaction has not committed.
+      if (sent && !DatabaseErrors.has(Condition.COMMIT_REJECTED, Phase.COMMIT, e)
+          && !(xid != null && rollBack())) {
         lease.discard();
         throw new OutcomeUnknownException(resource() + ": the COMMIT of a local transaction failed "
             + "and may have had its effect: " + e.getMessage() + ". Check the data before you "

@@ -2,7 +2,9 @@ package assent.internal.branch;
 
 import static java.util.concurrent.TimeUnit.NANOSECONDS;
 
+import assent.internal.drivers.DriverConnection;
 import assent.v1.Common.AppHeld;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.util.UUID;
 
@@ -25,6 +27,7 @@ final class Session {
   private int losses;
   private long checkedAt;
   private int checkedGeneration = -1;
+  private Boolean mariadb;
   private volatile boolean exposed;
 
   private static String newMark() {
@@ -33,6 +36,13 @@ final class Session {
 
   CheckPlans plans() {
     return plans;
+  }
+
+  boolean isMariadb(DriverConnection driver) throws SQLException {
+    if (mariadb == null) {
+      mariadb = driver.connection().getMetaData().getDatabaseProductVersion().contains("MariaDB");
+    }
+    return mariadb;
   }
 
   boolean isIdentified(long handshake) {
