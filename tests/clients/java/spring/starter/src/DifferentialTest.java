@@ -10,10 +10,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.springframework.orm.jpa.EntityManagerHolder;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
-/** Generated programs behave alike without Assent, with it, and with their tables split. */
+/** Generated programs behave alike without Assent, with it, and split in two. */
 final class DifferentialTest {
   private static final long FIRST_SEED = variable("ASSENT_DIFFERENTIAL_SEED", 1);
   private static final long PROGRAMS = variable("ASSENT_DIFFERENTIAL_SEQUENCES", 30);
@@ -34,6 +35,21 @@ final class DifferentialTest {
         Interpreter.Transcript expected = Interpreter.run(program, plain, server);
         assertEquals(expected, Interpreter.run(program, whole, server), () -> "one: " + program);
         assertEquals(expected, Interpreter.run(program, split, server), () -> "two: " + program);
+      }
+    }
+  }
+
+  @ParameterizedTest
+  @Timeout(value = 1, unit = TimeUnit.DAYS)
+  @EnumSource
+  void twoServicesBehaveAsOneApplication(Servers server) {
+    try (Shop plain = Shop.on(server).withoutStarter().start();
+        StockService stock = new StockService(server);
+        Shop caller = Shop.on(server).set("assent.propagate-to", stock.address).start()) {
+      for (long seed = FIRST_SEED; seed < FIRST_SEED + PROGRAMS; seed++) {
+        Program program = Program.generateServices(seed);
+        assertEquals(Interpreter.run(program, plain, server),
+            Interpreter.run(program, caller, stock, server), program::toString);
       }
     }
   }

@@ -15,10 +15,10 @@ record Program(long seed, Entry entry, List<Step> steps) {
 
   enum Kind {
     ENTITY_DEBIT, ENTITY_READ, ENTITY_OVERDRAFT, FLUSH, SQL_DEBIT, SQL_READ, SQL_DUPLICATE, THROW,
-    HOOKS, FAILING_HOOK, WRITING_HOOK, CALL
+    HOOKS, FAILING_HOOK, WRITING_HOOK, CALL, SERVICE_CALL
   }
 
-  /** The last five fields describe a CALL. */
+  /** The last five fields describe a CALL. A SERVICE_CALL has only a body. */
   record Step(Kind kind, boolean inStock, int row, boolean caught, int propagation,
       boolean readOnly, boolean serializable, boolean marksRollback, List<Step> body) {}
 
@@ -38,6 +38,30 @@ record Program(long seed, Entry entry, List<Step> steps) {
     Entry entry = pick(random, List.of(Entry.TRANSACTIONAL, Entry.TRANSACTIONAL, Entry.RUN,
         Entry.RUN, Entry.JOIN));
     return new Program(seed, entry, steps(random, jpa, 0));
+  }
+
+  /** The program's own steps use only accounts, and those in its service calls only items. */
+  static Program generateServices(long seed) {
+    Program whole = generate(seed, true);
+    return new Program(seed, whole.entry, split(new Random(seed), whole.steps, false));
+  }
+
+  private static List<Step> split(Random random, List<Step> steps, boolean inService) {
+    List<Step> result = new ArrayList<>();
+    for (Step step : steps) {
+      if (!inService && random.nextInt(3) == 0) {
+        List<Step> body = new ArrayList<>(List.of(step));
+        body.addAll(steps(random, true, DEPTH_MAX));
+        result.add(new Step(Kind.SERVICE_CALL, true, 0, false, 0, false, false, false,
+            split(random, body, true)));
+      } else {
+        // A called service runs beforeCommit at its response, not at the caller's commit.
+        Kind kind = inService && step.kind == Kind.FAILING_HOOK ? Kind.HOOKS : step.kind;
+        result.add(new Step(kind, inService, step.row, step.caught, step.propagation, step.readOnly,
+            step.serializable, step.marksRollback, split(random, step.body, inService)));
+      }
+    }
+    return result;
   }
 
   /** Methods that use only entities and have the default attributes, called in AssentClient.run. */

@@ -11,7 +11,7 @@ import java.util.List;
 enum Servers {
   POSTGRESQL("bank_pg"), MARIADB("bank_my");
 
-  static final int ROWS = 12;
+  static final int ROWS = 33;
 
   final String resource;
   final String url = System.getenv(name() + "_JDBC_URL");
