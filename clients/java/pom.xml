@@ -18,6 +18,7 @@
     <maven.compiler.release>17</maven.compiler.release>
     <grpc.version>1.85.1</grpc.version>
     <protobuf.version>4.36.2</protobuf.version>
+    <spring.version>5.3.39</spring.version>
     <assent.target>${project.basedir}/target</assent.target>
     <generated>${project.build.directory}/generated-sources/javax</generated>
   </properties>
@@ -65,11 +66,17 @@
       <version>4.0.1</version>
       <scope>provided</scope>
     </dependency>
-    <!-- It is used only in a transaction to which Spring has added a synchronization. -->
+    <!-- Each part of Spring is used only if the application has it. -->
     <dependency>
       <groupId>org.springframework</groupId>
-      <artifactId>spring-tx</artifactId>
-      <version>5.3.39</version>
+      <artifactId>spring-context</artifactId>
+      <version>${spring.version}</version>
+      <scope>provided</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework</groupId>
+      <artifactId>spring-orm</artifactId>
+      <version>${spring.version}</version>
       <scope>provided</scope>
     </dependency>
     <dependency>

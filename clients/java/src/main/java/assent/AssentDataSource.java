@@ -40,6 +40,7 @@ public final class AssentDataSource implements DataSource {
     this.pool = Checks.present("pool", pool);
     this.source = new ConnectionSource(Checks.text("resource", resource, 1, 64), pool,
         cluster.isInTestMode());
+    cluster.noteWrapped(pool);
   }
 
   /**

@@ -97,7 +97,11 @@ final class Shop implements AutoCloseable {
   }
 
   static Builder onJta() {
-    return new Builder().withoutStarter().with(Configurations.Jta.class)
+    return onJta(Configurations.Jta.class);
+  }
+
+  static Builder onJta(Class<? extends Configurations.Jta> beans) {
+    return new Builder().withoutStarter().with(beans)
         .set("orders.jdbc-url", Servers.POSTGRESQL.url).set("orders.minimum-idle", 1);
   }
 

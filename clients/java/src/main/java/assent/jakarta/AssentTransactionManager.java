@@ -4,6 +4,9 @@ import assent.AssentClient;
 import assent.AssentException;
 import assent.InvalidRequestException;
 import assent.TransactionOptions;
+import assent.internal.branch.Modes;
+import assent.internal.integrations.SpringAttributes;
+import assent.internal.transaction.RootUnit;
 import assent.internal.transaction.Scope;
 import assent.internal.transaction.Unit;
 import assent.internal.values.Checks;
@@ -57,8 +60,12 @@ public final class AssentTransactionManager
           + "transactions are not supported: suspend it first, or use a savepoint");
     }
     try {
-      client.newUnit(timeout.get() == null ? defaults : defaults.timeout(timeout.get()))
-          .beginForJta();
+      RootUnit unit =
+          client.newUnit(timeout.get() == null ? defaults : defaults.timeout(timeout.get()));
+      if (!SpringAttributes.areSet()) { // Otherwise they are those of an outer transaction.
+        unit.enlistments().setModes(() -> SpringAttributes.modes(unit.isLocalFirst()));
+      }
+      unit.beginForJta();
     } catch (AssentException e) {
       throw JtaTransaction.because(new SystemException(e.getMessage()), e);
     }
@@ -138,7 +145,15 @@ public final class AssentTransactionManager
   @Override
   public int getStatus() {
     Unit current = Scope.current();
-    return current == null ? Status.STATUS_NO_TRANSACTION : JtaTransaction.status(current.phase());
+    if (current == null) {
+      return Status.STATUS_NO_TRANSACTION;
+    }
+    // Spring asks this before it joins a transaction that it has not begun. The attributes of a
+    // method that only participates must not apply to the whole transaction.
+    if (!SpringAttributes.areSet()) {
+      current.enlistments().setModes(() -> Modes.UNCHANGED);
+    }
+    return JtaTransaction.status(current.phase());
   }
 
   @Override

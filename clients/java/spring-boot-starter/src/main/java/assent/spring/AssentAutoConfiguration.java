@@ -66,9 +66,10 @@ public final class AssentAutoConfiguration {
       return new Databases(client, properties, beans);
     }
 
+    /** The parameter makes Spring close it before the client. */
     @Bean
     DeferredHooks assentDeferredHooks(AssentClient client) {
-      return new DeferredHooks(client);
+      return new DeferredHooks();
     }
 
     @Bean

@@ -32,6 +32,8 @@ abstract sealed class BranchSql permits PostgresqlBranchSql, XaBranchSql {
   String voteToken;
   /** The application has ended the transaction on the connection, unseen by the guard. */
   volatile boolean escaped;
+  private volatile Integer previousIsolation; // Null if it is unchanged.
+  private volatile boolean madeReadOnly;
 
   BranchSql(Lease lease) {
     this.lease = lease;
@@ -62,6 +64,30 @@ abstract sealed class BranchSql permits PostgresqlBranchSql, XaBranchSql {
     } catch (SQLException e) {
       throw DatabaseErrors.has(Condition.IN_TRANSACTION, Phase.STATEMENT, e)
           ? new SQLException(IN_TRANSACTION, "25001", e) : e;
+    }
+  }
+
+  final void setModes(Modes modes) throws SQLException {
+    if (modes.isolation() != null && previousIsolation == null) {
+      int current = lease.connection().getTransactionIsolation();
+      if (current != modes.isolation()) {
+        previousIsolation = current;
+        lease.connection().setTransactionIsolation(modes.isolation());
+      }
+    }
+    if (modes.readOnly() && !lease.connection().isReadOnly()) {
+      madeReadOnly = true;
+      lease.connection().setReadOnly(true);
+    }
+  }
+
+  /** Not every pool resets them. */
+  final void restoreModes() throws SQLException {
+    if (previousIsolation != null) {
+      lease.connection().setTransactionIsolation(previousIsolation);
+    }
+    if (madeReadOnly) {
+      lease.connection().setReadOnly(false);
     }
   }
 

@@ -131,6 +131,12 @@ public final class OwnBranch {
     return finish;
   }
 
+  /** Before the branch begins. They last until it releases the connection. */
+  public void setModes(Modes modes) {
+    step("its connection did not accept the isolation level or read-only mode",
+        () -> sql.setModes(isWaiting() ? modes : Modes.UNCHANGED));
+  }
+
   /** Reads the id of the session, unless it is known. */
   public void identify() {
     step("its connection can't be enlisted", () -> {
@@ -475,6 +481,7 @@ public final class OwnBranch {
     try {
       if (reusable) {
         sql.giveBack();
+        sql.restoreModes();
       }
     } catch (SQLException | RuntimeException e) {
       Background.LOG.log(System.Logger.Level.INFO, resource + ": closing a connection: " + e);

@@ -8,10 +8,14 @@ import assent.internal.transport.Coordinators;
 import assent.internal.transport.Liveness;
 import assent.internal.transport.Reports;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.WeakHashMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import javax.sql.DataSource;
 
 /** What all transactions of one client share. */
 public final class Cluster implements AutoCloseable {
@@ -32,7 +36,10 @@ public final class Cluster implements AutoCloseable {
   final Map<String, String> kinds = new ConcurrentHashMap<>();
   final Set<Unit> openUnits = ConcurrentHashMap.newKeySet();
   final Admission admission = new Admission();
+  final List<Scope.Listener> scopeListeners = new CopyOnWriteArrayList<>();
   volatile Boundary boundary = Boundary.DIRECT;
+  private final Set<DataSource> wrappedPools =
+      Collections.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>()));
   private final boolean testMode;
   private final Thread exitHook;
 
@@ -73,6 +80,19 @@ public final class Cluster implements AutoCloseable {
 
   public void setBoundary(Boundary value) {
     boundary = value;
+  }
+
+  public void addScopeListener(Scope.Listener listener) {
+    scopeListeners.add(listener);
+  }
+
+  public void noteWrapped(DataSource pool) {
+    wrappedPools.add(pool);
+  }
+
+  /** Whether it is the pool of an AssentDataSource. */
+  public boolean wraps(DataSource pool) {
+    return wrappedPools.contains(pool);
   }
 
   private void expireUnits() {

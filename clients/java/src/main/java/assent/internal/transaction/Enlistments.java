@@ -8,6 +8,7 @@ import assent.OutcomeUnknownException;
 import assent.Result;
 import assent.internal.branch.ConnectionSource;
 import assent.internal.branch.Lease;
+import assent.internal.branch.Modes;
 import assent.internal.branch.OwnBranch;
 import assent.internal.transport.Background;
 import assent.internal.transport.CallFailure;
@@ -16,6 +17,7 @@ import assent.v1.BranchServiceOuterClass.EnlistReply;
 import assent.v1.BranchServiceOuterClass.EnlistRequest;
 import assent.v1.Common.Ticket;
 import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -33,11 +35,25 @@ public final class Enlistments {
   private final Set<OwnBranch> spares = ConcurrentHashMap.newKeySet();
   /** Held while a connection is taken or registered, which includes the deferred Begin. */
   final ReentrantLock lock = new ReentrantLock();
+  private volatile Supplier<Modes> modes = () -> Modes.UNCHANGED;
   private UsageHistory.Start start;
   private boolean sealed;
 
   Enlistments(Unit unit) {
     this.unit = unit;
+  }
+
+  /** The supplier is asked on the thread that obtains a connection, or first uses an older one. */
+  public void setModes(Supplier<Modes> supplier) {
+    modes = supplier;
+  }
+
+  private OwnBranch withModes(OwnBranch branch) {
+    Modes wanted = modes.get();
+    if (!wanted.equals(Modes.UNCHANGED)) {
+      branch.setModes(wanted);
+    }
+    return branch;
   }
 
   /** The unit's connection from this source, which is borrowed if necessary. */
@@ -48,11 +64,11 @@ public final class Enlistments {
       if (found != null) {
         onSameRoute(found);
         spares.remove(found);
-        return found;
+        return withModes(found);
       }
       releaseSpares(); // Waiting for a pool while holding them could deadlock.
       try {
-        return adopt(source.borrow(login), false);
+        return withModes(adopt(source.borrow(login), false));
       } catch (SQLException e) {
         throw source.unavailable(e);
       }
@@ -76,7 +92,7 @@ public final class Enlistments {
       return known;
     }
     return locked(() -> branches.stream().filter(branch -> branch.lease() == lease).findFirst()
-        .orElseGet(() -> add(OwnBranch.take(lease, false))));
+        .orElseGet(() -> withModes(add(OwnBranch.take(lease, false)))));
   }
 
   /** Takes a framework's connection, on which a caught error has the database's own effect. */
@@ -233,7 +249,9 @@ public final class Enlistments {
   }
 
   List<OwnBranch> used() {
-    return branches.stream().filter(OwnBranch::isUsed).toList();
+    List<OwnBranch> used = new ArrayList<>(branches);
+    used.removeIf(branch -> !branch.isUsed());
+    return used;
   }
 
   /** The used connections without those that run a local transaction. */

@@ -62,7 +62,8 @@ public final class Queries {
    * Waits for the outcome of a finished join's transaction, and after a commit until the databases
    * show it. If they do not in time, it returns the decision.
    */
-  public static Result awaitApplied(Cluster cluster, Unit join) {
+  public static Result awaitApplied(Unit join) {
+    Cluster cluster = join.cluster;
     Duration commit = cluster.timeouts.commit();
     try {
       Result decided = Replies.of(join.gtrid, get(cluster, Verb.GET, join.gtrid,

@@ -70,7 +70,7 @@ public class RootUnit extends Unit {
   }
 
   @Override
-  boolean isLocalFirst() {
+  public boolean isLocalFirst() {
     return cluster.localFirst && options.key().isEmpty() && options.resources().isEmpty()
         && !options.serializable() && options.protocol() != CommitProtocol.THREE_PHASE;
   }

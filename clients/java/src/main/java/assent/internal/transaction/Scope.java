@@ -2,6 +2,13 @@ package assent.internal.transaction;
 
 /** Associates threads with units. It spans all clients, so that mixing two can be detected. */
 public final class Scope {
+  /** Is told when the calling thread's association with a unit of one client changes. */
+  public interface Listener {
+    void entered(Unit unit);
+
+    void left();
+  }
+
   private static final ThreadLocal<Unit> CURRENT = new ThreadLocal<>();
 
   private Scope() {}
@@ -18,12 +25,14 @@ public final class Scope {
       if (previous != null) {
         previous.threads.decrementAndGet();
         previous.own.releaseSpares(); // An inner transaction may need them.
+        previous.cluster.scopeListeners.forEach(Listener::left);
       }
       if (unit != null) {
         unit.threads.incrementAndGet();
         if (unit.isDemarcatedByJta()) {
           unit.owner = Thread.currentThread();
         }
+        unit.cluster.scopeListeners.forEach(listener -> listener.entered(unit));
       }
       CURRENT.set(unit);
     }

@@ -87,7 +87,7 @@ public abstract class Unit {
   }
 
   /** Whether it begins without a coordinator, and is promoted when it needs one. */
-  boolean isLocalFirst() {
+  public boolean isLocalFirst() {
     return false;
   }
 
@@ -141,8 +141,8 @@ public abstract class Unit {
     return failure() != null;
   }
 
-  public boolean belongsTo(Cluster other) {
-    return cluster == other;
+  public Cluster cluster() {
+    return cluster;
   }
 
   /** Whether JTA may commit it. */
