@@ -1,6 +1,7 @@
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.springframework.transaction.TransactionDefinition.ISOLATION_SERIALIZABLE;
@@ -224,6 +225,18 @@ final class JtaTest {
       shop.transactional(() -> shop.context.publishEvent(new Debited(3)));
     }
     assertEquals(List.of("3 committed [99]"), List.copyOf(EVENTS));
+  }
+
+  @Test
+  void aCommitWithoutWritesIsNotTakenForARollback() {
+    try (Shop shop = Shop.onJta().with(Listeners.class).jpa(false).start()) {
+      shop.client().run(caller -> {
+        String context = caller.context();
+        CompletableFuture.runAsync(() -> shop.client().join(context,
+            tx -> shop.transactional(() -> shop.context.publishEvent(new Debited(1))))).join();
+      });
+    }
+    assertFalse(EVENTS.contains("1 rolled back"));
   }
 
   @Test

@@ -255,6 +255,27 @@ final class TransactionsTest {
   }
 
   @Test
+  void theHooksOfAJoinLearnOfACommitWithoutWrites() {
+    for (Runnable work : List.<Runnable>of(() -> { }, () -> shop.account(0), () -> shop.item(0))) {
+      CompletableFuture<Integer> outcome = new CompletableFuture<>();
+      shop.client().run(caller -> {
+        String context = caller.context();
+        CompletableFuture.runAsync(() -> shop.client().join(context, tx -> {
+          work.run();
+          TransactionSynchronizationManager.registerSynchronization(
+              new TransactionSynchronization() {
+                @Override
+                public void afterCompletion(int status) {
+                  outcome.complete(status);
+                }
+              });
+        })).join();
+      });
+      assertEquals(TransactionSynchronization.STATUS_COMMITTED, outcome.join());
+    }
+  }
+
+  @Test
   void withAssentStoppedOnlyDistributedWorkFails() throws Exception {
     assertEquals(Status.UP, shop.context.getBean(AssentHealthIndicator.class).health().getStatus());
     try (Socket reserved = new Socket()) { // Bound and not listening, so it refuses connections.

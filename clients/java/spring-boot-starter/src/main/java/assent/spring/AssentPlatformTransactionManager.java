@@ -211,7 +211,7 @@ public final class AssentPlatformTransactionManager extends AbstractPlatformTran
       throw new UnexpectedRollbackException(
           "the transaction was rolled back, because it was marked for rollback");
     }
-    target.transaction.commit();
+    target.transaction.commit(target.hooks != null && target.hooks.exist());
     if (target.hooks != null) {
       target.hooks.takeSynchronizations();
     }

@@ -22,13 +22,16 @@ import org.springframework.transaction.UnexpectedRollbackException;
 final class CommitChain {
   private final Unit unit;
   private final List<PersistenceUnit.Context> contexts;
+  private final MemberConnection.Commit afterFlush;
   private boolean succeeded;
   /** The error of the innermost step. The outer steps fail only because of it. */
   private RuntimeException failure;
 
-  CommitChain(Unit unit, List<PersistenceUnit.Context> contexts) {
+  CommitChain(Unit unit, List<PersistenceUnit.Context> contexts,
+      MemberConnection.Commit afterFlush) {
     this.unit = unit;
     this.contexts = contexts;
+    this.afterFlush = afterFlush;
   }
 
   /** After an exception the unit may still have to be rolled back. */
@@ -50,6 +53,7 @@ final class CommitChain {
 
   private void commitFrom(int index) throws SQLException {
     if (index == contexts.size()) {
+      afterFlush.run();
       finish();
       return;
     }

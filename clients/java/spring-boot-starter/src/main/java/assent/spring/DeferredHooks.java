@@ -25,6 +25,11 @@ final class DeferredHooks implements AutoCloseable {
         Set.copyOf(TransactionSynchronizationManager.getResourceMap().keySet());
     private List<TransactionSynchronization> synchronizations = List.of();
 
+    boolean exist() {
+      return TransactionSynchronizationManager.isSynchronizationActive()
+          && !TransactionSynchronizationManager.getSynchronizations().isEmpty();
+    }
+
     /** After the join has finished: keeps Spring from reporting a commit to them. */
     void takeSynchronizations() {
       if (TransactionSynchronizationManager.isSynchronizationActive()) {

@@ -5,6 +5,7 @@ import assent.AssentException;
 import assent.internal.transaction.Scope;
 import assent.internal.transaction.Unit;
 import java.sql.SQLException;
+import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -127,10 +128,11 @@ final class SpringTransaction {
     contexts.forEach(PersistenceUnit.Context::flush);
   }
 
-  void commit() {
+  /** {@code hooksWait}: it is a join, whose hooks will ask the coordinator for the outcome. */
+  void commit(boolean hooksWait) {
     ending = true;
     try {
-      new CommitChain(unit, contexts).run();
+      new CommitChain(unit, contexts, hooksWait ? this::ensureBranch : () -> { }).run();
     } catch (RuntimeException | Error e) {
       if (!unit.hasEnded()) {
         noteError(e);
@@ -139,6 +141,15 @@ final class SpringTransaction {
         notRolledBack = failure;
       }
       throw e;
+    }
+  }
+
+  /** A commit without a prepared branch is not logged, and later looks like an abort. */
+  private void ensureBranch() throws SQLException {
+    if (unit.enlistments().used().isEmpty() && !unit.hasFailed()) {
+      try (Statement statement = connections.get(0).target().createStatement()) {
+        statement.execute("SELECT 1");
+      }
     }
   }
 

@@ -248,7 +248,7 @@ public final class Enlistments {
     return branches;
   }
 
-  List<OwnBranch> used() {
+  public List<OwnBranch> used() {
     List<OwnBranch> used = new ArrayList<>(branches);
     used.removeIf(branch -> !branch.isUsed());
     return used;

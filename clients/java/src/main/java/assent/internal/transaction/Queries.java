@@ -1,5 +1,6 @@
 package assent.internal.transaction;
 
+import assent.AbortCause;
 import assent.AssentException;
 import assent.InvalidRequestException;
 import assent.Outcome;
@@ -69,6 +70,10 @@ public final class Queries {
       Result decided = Replies.of(join.gtrid, get(cluster, Verb.GET, join.gtrid,
           Deadlines.left(join.deadline).plus(commit),
           reply -> Replies.isSettled(reply.getTransaction().getOutcome())));
+      if (decided.abort().cause() == AbortCause.PRESUMED && join.own.used().isEmpty()) {
+        throw Failures.unknown(join.gtrid, "the coordinator has no record of it, as after a commit "
+            + "without writes, and the join has used no connection");
+      }
       return isComplete(decided) ? decided : pollApplied(cluster, decided);
     } catch (CallFailure failure) {
       throw Failures.unknown(join.gtrid, failure.getMessage());
