@@ -222,5 +222,9 @@ func (j *join) awaitCommit() {
 	status, err := c.await(c.background, j.gtrid, wait, func(s Status) bool {
 		return s.Outcome != Unknown && len(s.Pending) == 0
 	})
+	if status.Abort != nil && status.Abort.Cause == CausePresumed {
+		c.logf("transaction %s is not on record, as after a commit without writes: %d OnCommit callbacks were not run",
+			j.gtrid, len(j.callbacks))
+	}
 	j.runCallbacks(status, firstError(err, status.err()))
 }

@@ -9,7 +9,7 @@ import threading
 from contextlib import suppress
 from dataclasses import dataclass, field
 from pathlib import Path
-from typing import Any, Dict, List, Optional, Sequence
+from typing import IO, Any, Dict, List, Optional, Sequence
 
 from cluster import HANG_TIMEOUT
 
@@ -74,10 +74,11 @@ if _CHOSEN := os.getenv("ASSENT_CONFORMANCE_CLIENTS"):
 
 
 class Driver:
-    def __init__(self, client: Client, environment: Optional[Dict[str, str]] = None) -> None:
+    def __init__(self, client: Client, environment: Optional[Dict[str, str]] = None,
+                 log: Optional[IO[str]] = None) -> None:
         self._name = client.name
         self.process = subprocess.Popen(client.command, stdin=subprocess.PIPE, text=True, bufsize=1,
-                                        stdout=subprocess.PIPE, start_new_session=True,
+                                        stdout=subprocess.PIPE, stderr=log, start_new_session=True,
                                         env={**os.environ, **(environment or {})})
         self._lines: "queue.Queue[str]" = queue.Queue()
         self.gtrid = self.context = ""  # Of the last body.

@@ -1,9 +1,14 @@
 """The outcome is never hidden, and transient failures are retried."""
 import signal
+import tempfile
+from pathlib import Path
 from typing import Sequence
 
 import cluster
-from scenario import BOTH, MY, PG, Scenario, insert, observer, run, wait_for_blocked
+from deployments import deployment
+from driver_process import Driver
+from scenario import (BOTH, MY, PG, Scenario, connect_options, insert, observer, run,
+                      wait_for_blocked)
 
 
 class Outcomes(Scenario):
@@ -165,3 +170,20 @@ class Callbacks(Scenario):
             self.assertFalse(called.exists())
             app.attempt(end, value="")
             self.assertEqual(called.exists(), end == "return")
+
+    def test_join_reports_callbacks_of_a_commit_without_writes(self) -> None:
+        """Such a commit is not logged, so the coordinator presumes an abort."""
+        self.needs("callbacks")
+        self.needs("join callbacks")
+        log = self.enterContext(tempfile.NamedTemporaryFile("w"))
+        caller, service = self.driver(), Driver(self.client, log=log.file)
+        self.addCleanup(service.kill)
+        service.call("connect", **connect_options(deployment()))
+        caller.begin()
+        service.join(caller)
+        called = self.add_callback(service)
+        service.finish()
+        caller.finish()
+        cluster.wait_until("the service has logged the lost callback",
+                           lambda: "commit without writes" in Path(log.name).read_text())
+        self.assertFalse(called.exists())

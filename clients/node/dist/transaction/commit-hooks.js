@@ -88,6 +88,10 @@ class CommitHooks {
         const known = (0, verdict_js_1.verdictIn)(reply, this.fate);
         if (known?.heuristic)
             throw (0, errors_js_1.heuristicOutcome)(gtrid);
+        if (known?.abort?.reason === 'PRESUMED') {
+            (0, warnings_js_1.warn)(`transaction ${gtrid} is not on record, as after a commit without writes: ` +
+                'its after-commit hooks did not run');
+        }
         if (known?.outcome === 'COMMITTED')
             await links.activity.run(links.commitForMs, () => this.run());
     }

@@ -87,6 +87,10 @@ export class CommitHooks implements OutcomeSource {
     if (failure) throw new Error(failure.message);
     const known = verdictIn(reply, this.fate);
     if (known?.heuristic) throw heuristicOutcome(gtrid);
+    if (known?.abort?.reason === 'PRESUMED') {
+      warn(`transaction ${gtrid} is not on record, as after a commit without writes: ` +
+        'its after-commit hooks did not run');
+    }
     if (known?.outcome === 'COMMITTED') await links.activity.run(links.commitForMs, () => this.run());
   }
 }

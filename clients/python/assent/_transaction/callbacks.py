@@ -4,7 +4,7 @@ from typing import Any, Callable, Optional, Sequence
 
 from .._values.log import log
 from ..errors import AccessDenied
-from ..outcome import Outcome, Result
+from ..outcome import AbortCause, Outcome, Result
 from .activity import Work
 from .shared import Shared
 
@@ -45,4 +45,6 @@ async def _wait_and_run(shared: Shared, gtrid: str, remaining: float, callbacks:
                 last = await shared.watch(gtrid, shared.patience.commit,
                                           lambda status: status.heuristic or not status.pending)
                 result = last if last.heuristic else result
+        if result.aborted and result.abort.cause is AbortCause.PRESUMED:
+            not_run(gtrid, callbacks, "not on record, as after a commit without writes")
         await run(shared, gtrid, result, 0, callbacks)
