@@ -13,7 +13,7 @@ const TARGET = 0.8;
 const WARM_UP = [{workload: 'write', transactions: 300, ms: 1000}, {workload: 'read', transactions: 6000, ms: 5000},
   {workload: 'write', transactions: 2000, ms: 2000}];
 const {values: options} = parseArgs({options: Object.fromEntries(
-  Object.entries({workers: '4', rounds: '21', period: '50', only: ''})
+  Object.entries({workers: '1', rounds: '21', period: '50', only: ''})
     .map(([name, value]) => [name, {type: 'string', default: value}]))});
 const [workers, rounds, periodMs] = [options.workers, options.rounds, options.period].map(Number);
 
