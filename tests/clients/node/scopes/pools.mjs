@@ -124,6 +124,43 @@ test('localFirst: a COMMIT that MariaDB refuses is an abort, not an unknown outc
   await assertKept('bank_my', []);
 });
 
+const UNKNOWN = {name: 'UnknownOutcomeError'};
+
+test('localFirst: a lost reply to a COMMIT that took effect on MariaDB is an unknown outcome', async (t) => {
+  const relay = await relayTo(t, MARIADB_URL);
+  const {source, add} = await open(t, withPool, 'bank_my', relay.url);
+  const options = {localFirst: true, attempts: 3, connections: {bank_my: source}};
+  await assert.rejects(client.transaction(options, async (tx) => {
+    await add(1, tx.connections.bank_my);
+    relay.at('COMMIT PREPARED', ({loseReply}) => loseReply());
+  }), UNKNOWN);
+  await assertKept('bank_my', [1]);
+});
+
+// The session survives these errors, so the client's XA ROLLBACK reaches the database.
+for (const [message, fields] of Object.entries({
+  'Query inactivity timeout': {code: 'PROTOCOL_SEQUENCE_TIMEOUT'},
+  'Query execution was interrupted': {errno: 1317, sqlState: '70100'},
+  'Deadlock found when trying to get lock': {errno: 1213, sqlState: '40001'},
+})) {
+  test(`localFirst: "${message}" after a COMMIT that took effect on MariaDB is an unknown outcome`, async (t) => {
+    const {source, add} = await open(t, withPool, 'bank_my');
+    const sent = [];
+    source.on('connection', (connection) => {
+      const query = connection.query.bind(connection);
+      connection.query = (options, ...rest) => {
+        sent.push(options.sql);
+        if (!/ONE PHASE/.test(options.sql)) return query(options, ...rest);
+        return query(options, (error) => rest[0](error ?? Object.assign(new Error(message), fields)));
+      };
+    });
+    await assert.rejects(client.transaction({localFirst: true, attempts: 3, connections: {bank_my: source}},
+      (tx) => add(1, tx.connections.bank_my)), UNKNOWN);
+    assert.match(sent.at(-1), /^XA ROLLBACK/);
+    await assertKept('bank_my', [1]);
+  });
+}
+
 test('scope: serializable across databases', async (t) => {
   await client.scope(await openPools(t), async (all) => {
     await assert.rejects(all.bank_pg.query(`${insert(1)} ON CONFLICT DO NOTHING`), /not serializable/);
