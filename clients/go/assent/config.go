@@ -50,6 +50,8 @@ type Timeouts struct {
 	// These say how long each kind of call is retried while its server is unreachable or at a limit
 	// (10 s, 5 s, 30 s and 5 s).
 	Begin, Work, Commit, Rollback time.Duration
+	// Promote replaces Begin in a promotion (2 s). It is short, because the transaction holds a connection and locks.
+	Promote time.Duration
 }
 
 // LoadTLS reads PEM files, such as those of `assentctl certs`. certFile and keyFile may both be empty.
@@ -114,7 +116,7 @@ func (c *Config) complete() error {
 	}
 	t := &c.Timeouts
 	for field, seconds := range map[*time.Duration]time.Duration{
-		&t.Attempt: 20, &t.Begin: 10, &t.Work: 5, &t.Commit: 30, &t.Rollback: 5} {
+		&t.Attempt: 20, &t.Begin: 10, &t.Work: 5, &t.Commit: 30, &t.Rollback: 5, &t.Promote: 2} {
 		if err := checkDuration("a field of Timeouts", *field, 24*time.Hour); err != nil {
 			return err
 		}

@@ -14,9 +14,6 @@ import (
 	"assent.example/assent.git/clients/go/internal/values/timing"
 )
 
-// leaderWaitMax is short, because a transaction holds a connection and locks while it is promoted.
-const leaderWaitMax = 2 * time.Second
-
 // promoter turns a local transaction into a global one.
 type promoter struct {
 	attempt *attempt
@@ -111,7 +108,7 @@ func (t *attempt) promoteBranch(ctx context.Context, branch *own.Branch) error {
 		const why = "the transaction can't be promoted, because no coordinator is answering"
 		return &AbortError{Message: why, Retryable: true, local: true, Err: &Error{Kind: ErrUnavailable, Message: why}}
 	}
-	reply, err := t.sendBegin(ctx, timing.Min(leaderWaitMax, c.config.Timeouts.Begin))
+	reply, err := t.sendBegin(ctx, c.config.Timeouts.Promote)
 	leave()
 	if err != nil {
 		return err

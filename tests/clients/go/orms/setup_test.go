@@ -55,7 +55,7 @@ func is(t *testing.T, err, target error) {
 }
 
 func newClient(t *testing.T, config assent.Config) *assent.Client {
-	config.Timeouts = assent.Timeouts{Attempt: hang, Begin: hang, Work: hang, Commit: hang, Rollback: hang}
+	config.Timeouts = assent.Timeouts{Attempt: hang, Begin: hang, Work: hang, Commit: hang, Rollback: hang, Promote: hang}
 	client, err := assent.NewClient(config)
 	must(t, err)
 	t.Cleanup(client.Close)

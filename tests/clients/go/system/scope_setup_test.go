@@ -75,7 +75,7 @@ func (db connected) execInTx(ctx context.Context, queries ...string) error {
 // clientWithoutServers also returns the calls that it attempts.
 func clientWithoutServers(t *testing.T) (*assent.Client, *tap) {
 	return tappedClient(t, assent.Config{Coordinators: []string{deadAddress(t)}, Agents: []string{deadAddress(t)},
-		Timeouts: assent.Timeouts{Begin: 50 * time.Millisecond}})
+		Timeouts: assent.Timeouts{Promote: 50 * time.Millisecond}})
 }
 
 // localFixture has one database, and no coordinator or agent.

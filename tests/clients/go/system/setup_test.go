@@ -95,7 +95,7 @@ func waitUntil(t *testing.T, what string, holds func() bool) {
 func newClient(t *testing.T, config assent.Config) *assent.Client {
 	t.Helper()
 	for _, timeout := range []*time.Duration{&config.Timeouts.Attempt, &config.Timeouts.Begin, &config.Timeouts.Work,
-		&config.Timeouts.Commit, &config.Timeouts.Rollback} {
+		&config.Timeouts.Commit, &config.Timeouts.Rollback, &config.Timeouts.Promote} {
 		if *timeout == 0 {
 			*timeout = hang
 		}

@@ -124,9 +124,9 @@ func (d *driver) connect(c command) (err error) {
 	}
 	config := assent.Config{Coordinators: c.Coordinators, ResourceAgentLists: c.Agents,
 		Timeouts: assent.Timeouts{Attempt: patience, Begin: patience, Commit: patience, Rollback: patience,
-			Work: time.Duration(c.WorkMs) * time.Millisecond}}
-	if c.PromoteMs != 0 { // A promotion waits for this time, but at most for 2 s.
-		config.Timeouts.Begin = time.Duration(c.PromoteMs) * time.Millisecond
+			Work: time.Duration(c.WorkMs) * time.Millisecond, Promote: patience}}
+	if c.PromoteMs != 0 {
+		config.Timeouts.Promote = time.Duration(c.PromoteMs) * time.Millisecond
 	}
 	if c.TLS != nil {
 		if config.TLS, err = assent.LoadTLS(c.TLS["ca_file"], c.TLS["cert_file"], c.TLS["key_file"]); err != nil {
