@@ -8,6 +8,7 @@ import (
 	"flag"
 	"fmt"
 	"log"
+	"math/rand/v2"
 	"os"
 	"regexp"
 	"runtime/pprof"
@@ -24,9 +25,9 @@ import (
 const target = 0.9
 
 var (
-	workers = flag.Int("workers", 4, "the number of concurrent requests")
-	rounds  = flag.Int("rounds", 41, "the number of measurements of each variant")
-	period  = flag.Duration("period", 50*time.Millisecond, "the length of one measurement")
+	workers = flag.Int("workers", 1, "the number of concurrent requests")
+	rounds  = flag.Int("rounds", 201, "the number of measurements of each variant")
+	period  = flag.Duration("period", 10*time.Millisecond, "the length of one measurement")
 	only    = flag.String("only", "", "a regular expression that selects rows, such as 'GORM.*read'")
 	profile = flag.String("cpuprofile", "", "the file for a CPU profile")
 )
@@ -50,6 +51,7 @@ func cpuTime() time.Duration {
 
 // variant collects requests per second, and the client's CPU microseconds for one request.
 type variant struct {
+	name       string // The label "variant" in a profile.
 	run        request
 	rates, cpu []float64
 }
@@ -61,6 +63,7 @@ func (v *variant) measure() {
 	start, cpuBefore := time.Now(), cpuTime()
 	for id := range *workers {
 		all.Go(func() {
+			pprof.SetGoroutineLabels(pprof.WithLabels(context.Background(), pprof.Labels("variant", v.name)))
 			for time.Since(start) < *period {
 				ctx, cancel := context.WithCancel(context.Background())
 				must(0, v.run(ctx, id))
@@ -88,16 +91,16 @@ func median(values []float64) float64 { return slices.Sorted(slices.Values(value
 
 // compare interleaves the variants, so that a change of the machine's speed affects all. bare may be nil.
 func compare(name string, plain, scoped, bare request) (met bool) {
-	variants := []*variant{{run: plain}, {run: scoped}}
+	variants := []*variant{{name: "plain", run: plain}, {name: "scope", run: scoped}}
 	if bare != nil {
-		variants = append(variants, &variant{run: bare})
+		variants = append(variants, &variant{name: "bare", run: bare})
 	}
 	for _, v := range variants {
 		(&variant{run: v.run}).measure() // This opens the connections.
 	}
-	for round := range *rounds {
-		for i := range variants {
-			variants[(round+i)%len(variants)].measure()
+	for range *rounds {
+		for _, i := range rand.Perm(len(variants)) { // No variant always follows the same one.
+			variants[i].measure()
 		}
 	}
 	without, with, bareRatio := variants[0], variants[1], ""
