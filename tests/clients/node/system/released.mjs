@@ -6,7 +6,7 @@ import {pathToFileURL} from 'node:url';
 import {ABORTED, assertKept, client, fail, gate, ignore, insert, OPTIONS, test} from './fixture.mjs';
 
 const {Client} = await import(pathToFileURL(`${process.env.RELEASED_CLIENT}/dist/index.mjs`));
-const released = new Client(OPTIONS);
+const released = new Client(Object.fromEntries(Object.entries(OPTIONS).filter(([name]) => name !== 'promoteForMs')));
 after(() => released.close());
 
 // f5977cc predates tracked joins and their abort reasons.
