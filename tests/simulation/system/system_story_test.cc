@@ -117,7 +117,7 @@ TEST(SystemStoryTest, ResolvingAfterARestoreTearsNothing) {
 }
 
 TEST(SystemStoryTest, PromotedBranchesEndAsDecided) {
-  constexpr uint64_t kStories = 16 / kDivisor;
+  constexpr uint64_t kStories = 16;  // Fewer stories commit too few promoted branches.
   SystemStory::Met met;
   for (uint64_t seed = 1; seed <= kStories; ++seed) {
     SystemStory story(SystemStory::kPromotionOffset + seed);
