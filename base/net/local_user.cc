@@ -1,6 +1,7 @@
 #include "base/net/local_user.h"
 
 #include <arpa/inet.h>
+#include <netdb.h>
 #include <netinet/in.h>
 #include <pwd.h>
 #include <sys/socket.h>
@@ -10,8 +11,10 @@
 #include <cstdio>
 #include <cstdlib>
 #include <cstring>
+#include <filesystem>
 #include <fstream>
 #include <iterator>
+#include <set>
 #include <sstream>
 #include <utility>
 #include <vector>
@@ -46,7 +49,7 @@ std::string HostInHex(const std::string& host) {
 }
 
 // Takes the longer the more connections the machine has.
-std::string UserInProc(const std::string& digits, uint16_t number) {
+std::string UserInProc(const std::string& digits, uint16_t number, uint16_t to_port) {
   const std::string host = HostInHex(digits);
   const bool is_v4 = host.size() == 8;
   const std::string port = ":" + Hex(number, 4);
@@ -57,11 +60,50 @@ std::string UserInProc(const std::string& digits, uint16_t number) {
     if (socket.empty()) continue;
     std::ostringstream table;
     table << std::ifstream(path).rdbuf();
-    if (const auto id = UserIdIn(table.view(), socket)) {
+    if (const auto id = UserIdIn(table.view(), socket, to_port)) {
       return *id < 0 ? "" : UserName(static_cast<uint32_t>(*id));
     }
   }
   return "";
+}
+
+// The address of one end of a socket; `read` is getsockname or getpeername.
+std::optional<HostPort> EndOf(int descriptor, int (*read)(int, sockaddr*, socklen_t*)) {
+  sockaddr_storage storage{};
+  socklen_t size = sizeof storage;
+  auto* address = reinterpret_cast<sockaddr*>(&storage);
+  std::array<char, NI_MAXHOST> host{};
+  std::array<char, NI_MAXSERV> port{};
+  if (read(descriptor, address, &size) != 0 || storage.ss_family == AF_UNIX ||
+      ::getnameinfo(address, size, host.data(), host.size(), port.data(), port.size(),
+                    NI_NUMERICHOST | NI_NUMERICSERV) != 0) {
+    return std::nullopt;
+  }
+  return HostPort{.host = host.data(), .port = port.data()};
+}
+
+uint16_t PortOf(const HostPort& address) {
+  return static_cast<uint16_t>(std::strtoul(address.port.c_str(), nullptr, 10));
+}
+
+// The port at which this process has accepted a connection from `peer`. The kernel gives one source
+// port to connections with different destinations, so the source alone does not identify one.
+std::optional<uint16_t> OwnPortFor(const HostPort& peer) {
+  const auto as_v6 = [](const std::string& host) {
+    const std::string hex = HostInHex(host);
+    return hex.size() == 8 ? std::string(kMapped) + hex : hex;
+  };
+  std::set<uint16_t> ports;
+  std::error_code error;
+  for (std::filesystem::directory_iterator it("/proc/self/fd", error), end; !error && it != end;
+       it.increment(error)) {
+    const auto descriptor =
+        static_cast<int>(std::strtol(it->path().filename().c_str(), nullptr, 10));
+    const auto remote = EndOf(descriptor, ::getpeername);
+    if (!remote || remote->port != peer.port || as_v6(remote->host) != as_v6(peer.host)) continue;
+    if (const auto own = EndOf(descriptor, ::getsockname)) ports.insert(PortOf(*own));
+  }
+  return ports.size() == 1 ? std::optional(*ports.begin()) : std::nullopt;
 }
 
 }  // namespace
@@ -87,7 +129,7 @@ std::string UserName(uint32_t id) {
   return std::to_string(id);
 }
 
-std::optional<int64_t> UserIdIn(std::string_view table, std::string_view socket) {
+std::optional<int64_t> UserIdIn(std::string_view table, std::string_view socket, uint16_t to_port) {
   std::optional<int64_t> user;
   // Only the few lines that name it are taken apart: a busy server has thousands of connections.
   for (size_t at = table.find(socket); at != std::string_view::npos; at = table.find(socket, at)) {
@@ -97,7 +139,8 @@ std::optional<int64_t> UserIdIn(std::string_view table, std::string_view socket)
     const std::vector<std::string> word{std::istream_iterator<std::string>(words), {}};
     // "0: 0100007F:9C40 0100007F:1CE8 01 00000000:00000000 00:00000000 00000000 1000 0 12345 ..."
     // A connection that is closing has no inode, and its user is not known any more.
-    if (word.size() < 10 || word[1] != socket || word[3] != kEstablished || word[9] == "0") {
+    if (word.size() < 10 || word[1] != socket || !word[2].ends_with(":" + Hex(to_port, 4)) ||
+        word[3] != kEstablished || word[9] == "0") {
       continue;
     }
     const int64_t owner = std::strtoll(word[7].c_str(), nullptr, 10);
@@ -110,11 +153,12 @@ std::optional<int64_t> UserIdIn(std::string_view table, std::string_view socket)
 std::string LocalUserOf(const std::string& address) {
   const auto at = SplitHostPort(address);
   if (!at || !IsLoopback(at->host)) return "";
-  const auto port = static_cast<uint16_t>(std::strtoul(at->port.c_str(), nullptr, 10));
-  if (const auto owners = OwnersOfConnectionsFrom(at->host, port)) {
+  const std::optional<uint16_t> own_port = OwnPortFor(*at);
+  if (!own_port) return "";
+  if (const auto owners = OwnersOfConnectionsFrom(at->host, PortOf(*at), *own_port)) {
     return owners->size() == 1 ? UserName(*owners->begin()) : "";
   }
-  return UserInProc(at->host, port);
+  return UserInProc(at->host, PortOf(*at), *own_port);
 }
 
 }  // namespace assent::net

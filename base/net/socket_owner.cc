@@ -23,6 +23,7 @@ struct Source {
   uint8_t family = 0;
   Words address{};
   uint16_t port = 0;
+  uint16_t to_port = 0;
 };
 
 bool AskForConnections(int kernel, const Source& source) {
@@ -43,6 +44,7 @@ bool AskForConnections(int kernel, const Source& source) {
 void NoteOwner(const inet_diag_msg& found, const Source& source, std::set<uint32_t>* owners) {
   // A connection that is closing has no inode, and its user is not known any more.
   if (found.idiag_inode != 0 && found.id.idiag_sport == htons(source.port) &&
+      found.id.idiag_dport == htons(source.to_port) &&
       std::memcmp(found.id.idiag_src, source.address.data(), sizeof source.address) == 0) {
     owners->insert(found.idiag_uid);
   }
@@ -82,9 +84,10 @@ bool AddOwners(int kernel, const Source& source, std::set<uint32_t>* owners) {
 
 }  // namespace
 
-std::optional<std::set<uint32_t>> OwnersOfConnectionsFrom(const std::string& host, uint16_t port) {
-  Source v4{.family = AF_INET, .port = port};
-  Source v6{.family = AF_INET6, .port = port};
+std::optional<std::set<uint32_t>> OwnersOfConnectionsFrom(const std::string& host, uint16_t port,
+                                                          uint16_t to_port) {
+  Source v4{.family = AF_INET, .port = port, .to_port = to_port};
+  Source v6{.family = AF_INET6, .port = port, .to_port = to_port};
   const bool is_v4 = ::inet_pton(AF_INET, host.c_str(), v4.address.data()) == 1;
   std::set<uint32_t> owners;
   // A socket of IPv6 may have an address of IPv4.

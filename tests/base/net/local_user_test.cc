@@ -31,16 +31,22 @@ constexpr char kTable[] =
     "3\n"
     "   6: 0100007F:9C44 0100007F:1CE8 01 00000000:00000000 00:00000000 00000000     0        0 0 "
     "3\n"
+    "   7: 0100007F:9C45 0100007F:1CE8 01 00000000:00000000 00:00000000 00000000  1000        0 6 "
+    "1\n"
+    "   8: 0100007F:9C45 0200007F:1CE8 01 00000000:00000000 00:00000000 00000000  1001        0 7 "
+    "1\n"
     "cut sho";
 
 TEST(LocalUser, IsReadFromTheKernelsTable) {
-  EXPECT_EQ(UserIdIn(kTable, "0100007F:9C40"), 1000);
-  EXPECT_EQ(UserIdIn(kTable, "0100007F:9C41"), std::nullopt) << "of another address";
-  EXPECT_EQ(UserIdIn(kTable, "0100007F:9C42"), -1) << "two users have one";
-  EXPECT_EQ(UserIdIn(kTable, "0100007F:9C43"), std::nullopt) << "closing, which names root";
-  EXPECT_EQ(UserIdIn(kTable, "0100007F:9C44"), std::nullopt) << "likewise";
-  EXPECT_EQ(UserIdIn(kTable, "0100007F:1CE8"), std::nullopt) << "listens";
-  EXPECT_EQ(UserIdIn("", "0100007F:9C40"), std::nullopt);
+  EXPECT_EQ(UserIdIn(kTable, "0100007F:9C40", 0x1CE8), 1000);
+  EXPECT_EQ(UserIdIn(kTable, "0100007F:9C41", 0x1CE8), std::nullopt) << "of another address";
+  EXPECT_EQ(UserIdIn(kTable, "0100007F:9C42", 0x1CE8), 1000) << "two users share the source port";
+  EXPECT_EQ(UserIdIn(kTable, "0100007F:9C42", 0x1CE9), 1001);
+  EXPECT_EQ(UserIdIn(kTable, "0100007F:9C45", 0x1CE8), -1) << "two destination addresses";
+  EXPECT_EQ(UserIdIn(kTable, "0100007F:9C43", 0x1CE8), std::nullopt) << "closing, which names root";
+  EXPECT_EQ(UserIdIn(kTable, "0100007F:9C44", 0x1CE8), std::nullopt) << "likewise";
+  EXPECT_EQ(UserIdIn(kTable, "0100007F:1CE8", 0x1CE8), std::nullopt) << "listens";
+  EXPECT_EQ(UserIdIn("", "0100007F:9C40", 0x1CE8), std::nullopt);
 }
 
 TEST(LocalUser, NobodyIsNamedFromElsewhere) {
@@ -52,15 +58,24 @@ TEST(LocalUser, NobodyIsNamedFromElsewhere) {
 // A connection over loopback, whose client has a socket of the given family.
 class OwnConnection {
  public:
-  explicit OwnConnection(int family) : client_(::socket(family, SOCK_STREAM, 0)) {
+  // `source`: the client's port; 0 for any.
+  explicit OwnConnection(int family, uint16_t source = 0)
+      : client_(::socket(family, SOCK_STREAM, 0)) {
     sockaddr_in v4{};
     v4.sin_family = AF_INET;
     v4.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
     socklen_t size = sizeof v4;
     auto* address = reinterpret_cast<sockaddr*>(&v4);
     EXPECT_EQ(::bind(listener_, address, size), 0);
+    if (family == AF_INET) {
+      const int on = 1;
+      EXPECT_EQ(::setsockopt(client_, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on), 0);
+      v4.sin_port = htons(source);
+      EXPECT_EQ(::bind(client_, address, size), 0);
+    }
     EXPECT_EQ(::listen(listener_, 1), 0);
     EXPECT_EQ(::getsockname(listener_, address, &size), 0);
+    to_port_ = ntohs(v4.sin_port);
     sockaddr_in6 v6{};
     if (family == AF_INET6) {
       v6.sin6_family = AF_INET6;
@@ -75,36 +90,59 @@ class OwnConnection {
   }
   ~OwnConnection() {
     Close();
+    ::close(accepted_);
     ::close(listener_);
   }
   OwnConnection(const OwnConnection&) = delete;
   OwnConnection& operator=(const OwnConnection&) = delete;
 
   void Close() { ::close(std::exchange(client_, -1)); }
+  void Accept() { accepted_ = ::accept(listener_, nullptr, nullptr); }
+  bool GiveTo(uid_t user) const { return ::fchown(client_, user, static_cast<gid_t>(-1)) == 0; }
   uint16_t port() const { return port_; }
+  uint16_t to_port() const { return to_port_; }
 
  private:
   const int listener_ = ::socket(AF_INET, SOCK_STREAM, 0);
   int client_;
+  int accepted_ = -1;
   uint16_t port_ = 0;
+  uint16_t to_port_ = 0;
 };
 
 TEST(LocalUser, ASocketOfThisProcessIsOurs) {
   OwnConnection connection(AF_INET);
   const std::string own = "127.0.0.1:" + std::to_string(connection.port());
+  EXPECT_EQ(LocalUserOf(own), "") << "this process has not accepted it";
+  connection.Accept();
   EXPECT_EQ(LocalUserOf(own), UserName(::getuid()));
   connection.Close();
   EXPECT_EQ(LocalUserOf(own), "") << "it is closed";
 }
 
+TEST(LocalUser, IgnoresAnotherUsersConnectionFromTheSamePort) {
+  OwnConnection caller(AF_INET);
+  caller.Accept();
+  const OwnConnection other(AF_INET, caller.port());
+  if (!other.GiveTo(::getuid() + 1)) GTEST_SKIP() << "needs root";
+  const std::string address = "127.0.0.1:" + std::to_string(caller.port());
+  EXPECT_EQ(LocalUserOf(address), UserName(::getuid()));
+  caller.Close();
+  EXPECT_EQ(LocalUserOf(address), "") << "the other user must not be named instead";
+}
+
 TEST(LocalUser, TheKernelPicksOutTheConnectionsOfAnAddress) {
   using Owners = std::set<uint32_t>;
-  if (!OwnersOfConnectionsFrom("127.0.0.1", 1)) GTEST_SKIP() << "this kernel has no sock_diag";
+  if (!OwnersOfConnectionsFrom("127.0.0.1", 1, 1)) GTEST_SKIP() << "this kernel has no sock_diag";
   for (const int family : {AF_INET, AF_INET6}) {
     const OwnConnection connection(family);
-    EXPECT_EQ(OwnersOfConnectionsFrom("127.0.0.1", connection.port()), Owners{::getuid()});
-    EXPECT_EQ(OwnersOfConnectionsFrom("127.9.8.7", connection.port()), Owners{});
-    EXPECT_EQ(OwnersOfConnectionsFrom("localhost", connection.port()), Owners{});
+    EXPECT_EQ(OwnersOfConnectionsFrom("127.0.0.1", connection.port(), connection.to_port()),
+              Owners{::getuid()});
+    EXPECT_EQ(OwnersOfConnectionsFrom("127.0.0.1", connection.port(), 1), Owners{});
+    EXPECT_EQ(OwnersOfConnectionsFrom("127.9.8.7", connection.port(), connection.to_port()),
+              Owners{});
+    EXPECT_EQ(OwnersOfConnectionsFrom("localhost", connection.port(), connection.to_port()),
+              Owners{});
   }
 }
 
