@@ -37,6 +37,8 @@ const (
 	TransactionService_Rollback_FullMethodName       = "/assent.v1.TransactionService/Rollback"
 	TransactionService_StartJoin_FullMethodName      = "/assent.v1.TransactionService/StartJoin"
 	TransactionService_FinishJoin_FullMethodName     = "/assent.v1.TransactionService/FinishJoin"
+	TransactionService_AwaitJoin_FullMethodName      = "/assent.v1.TransactionService/AwaitJoin"
+	TransactionService_AddBranch_FullMethodName      = "/assent.v1.TransactionService/AddBranch"
 	TransactionService_Get_FullMethodName            = "/assent.v1.TransactionService/Get"
 	TransactionService_List_FullMethodName           = "/assent.v1.TransactionService/List"
 	TransactionService_ListPast_FullMethodName       = "/assent.v1.TransactionService/ListPast"
@@ -69,6 +71,15 @@ type TransactionServiceClient interface {
 	// and before the service answers its caller. Idempotent. Besides the errors above:
 	//   NOT_FOUND            the transaction is active and has no such join.
 	FinishJoin(ctx context.Context, in *FinishJoinRequest, opts ...grpc.CallOption) (*FinishJoinReply, error)
+	// Waits for the outcome after FinishJoin, so that a called service can finish its own branches and
+	// run its callbacks (docs/internals/held-joins.md). Idempotent.
+	AwaitJoin(ctx context.Context, in *AwaitJoinRequest, opts ...grpc.CallOption) (*AwaitJoinReply, error)
+	// Registers an app-held branch of an active transaction, as BeginRequest.branches does. Idempotent
+	// for one open_id. Older coordinators return UNIMPLEMENTED: call BranchService.Enlist instead.
+	// Besides the errors above, and those of BeginRequest.branches:
+	//   FAILED_PRECONDITION  NOT_ACTIVE: the transaction or the join accepts no more work.
+	//                        SEQUENCE_GAP: the open_id was used for another branch.
+	AddBranch(ctx context.Context, in *AddBranchRequest, opts ...grpc.CallOption) (*AddBranchReply, error)
 	// Returns the state of one transaction.
 	Get(ctx context.Context, in *GetRequest, opts ...grpc.CallOption) (*GetReply, error)
 	// Lists live and unfinished transactions, oldest first.
@@ -141,6 +152,24 @@ func (c *transactionServiceClient) StartJoin(ctx context.Context, in *StartJoinR
 func (c *transactionServiceClient) FinishJoin(ctx context.Context, in *FinishJoinRequest, opts ...grpc.CallOption) (*FinishJoinReply, error) {
 	out := new(FinishJoinReply)
 	err := c.cc.Invoke(ctx, TransactionService_FinishJoin_FullMethodName, in, out, opts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *transactionServiceClient) AwaitJoin(ctx context.Context, in *AwaitJoinRequest, opts ...grpc.CallOption) (*AwaitJoinReply, error) {
+	out := new(AwaitJoinReply)
+	err := c.cc.Invoke(ctx, TransactionService_AwaitJoin_FullMethodName, in, out, opts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *transactionServiceClient) AddBranch(ctx context.Context, in *AddBranchRequest, opts ...grpc.CallOption) (*AddBranchReply, error) {
+	out := new(AddBranchReply)
+	err := c.cc.Invoke(ctx, TransactionService_AddBranch_FullMethodName, in, out, opts...)
 	if err != nil {
 		return nil, err
 	}
@@ -270,6 +299,15 @@ type TransactionServiceServer interface {
 	// and before the service answers its caller. Idempotent. Besides the errors above:
 	//   NOT_FOUND            the transaction is active and has no such join.
 	FinishJoin(context.Context, *FinishJoinRequest) (*FinishJoinReply, error)
+	// Waits for the outcome after FinishJoin, so that a called service can finish its own branches and
+	// run its callbacks (docs/internals/held-joins.md). Idempotent.
+	AwaitJoin(context.Context, *AwaitJoinRequest) (*AwaitJoinReply, error)
+	// Registers an app-held branch of an active transaction, as BeginRequest.branches does. Idempotent
+	// for one open_id. Older coordinators return UNIMPLEMENTED: call BranchService.Enlist instead.
+	// Besides the errors above, and those of BeginRequest.branches:
+	//   FAILED_PRECONDITION  NOT_ACTIVE: the transaction or the join accepts no more work.
+	//                        SEQUENCE_GAP: the open_id was used for another branch.
+	AddBranch(context.Context, *AddBranchRequest) (*AddBranchReply, error)
 	// Returns the state of one transaction.
 	Get(context.Context, *GetRequest) (*GetReply, error)
 	// Lists live and unfinished transactions, oldest first.
@@ -314,6 +352,12 @@ func (UnimplementedTransactionServiceServer) StartJoin(context.Context, *StartJo
 }
 func (UnimplementedTransactionServiceServer) FinishJoin(context.Context, *FinishJoinRequest) (*FinishJoinReply, error) {
 	return nil, status.Errorf(codes.Unimplemented, "method FinishJoin not implemented")
+}
+func (UnimplementedTransactionServiceServer) AwaitJoin(context.Context, *AwaitJoinRequest) (*AwaitJoinReply, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method AwaitJoin not implemented")
+}
+func (UnimplementedTransactionServiceServer) AddBranch(context.Context, *AddBranchRequest) (*AddBranchReply, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method AddBranch not implemented")
 }
 func (UnimplementedTransactionServiceServer) Get(context.Context, *GetRequest) (*GetReply, error) {
 	return nil, status.Errorf(codes.Unimplemented, "method Get not implemented")
@@ -432,6 +476,42 @@ func _TransactionService_FinishJoin_Handler(srv interface{}, ctx context.Context
 	}
 	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
 		return srv.(TransactionServiceServer).FinishJoin(ctx, req.(*FinishJoinRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _TransactionService_AwaitJoin_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(AwaitJoinRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(TransactionServiceServer).AwaitJoin(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: TransactionService_AwaitJoin_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(TransactionServiceServer).AwaitJoin(ctx, req.(*AwaitJoinRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _TransactionService_AddBranch_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(AddBranchRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(TransactionServiceServer).AddBranch(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: TransactionService_AddBranch_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(TransactionServiceServer).AddBranch(ctx, req.(*AddBranchRequest))
 	}
 	return interceptor(ctx, in, info, handler)
 }
@@ -581,6 +661,14 @@ var TransactionService_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "FinishJoin",
 			Handler:    _TransactionService_FinishJoin_Handler,
+		},
+		{
+			MethodName: "AwaitJoin",
+			Handler:    _TransactionService_AwaitJoin_Handler,
+		},
+		{
+			MethodName: "AddBranch",
+			Handler:    _TransactionService_AddBranch_Handler,
 		},
 		{
 			MethodName: "Get",

@@ -1,14 +1,9 @@
 """The outcome is never hidden, and transient failures are retried."""
 import signal
-import tempfile
-from pathlib import Path
 from typing import Sequence
 
 import cluster
-from deployments import deployment
-from driver_process import Driver
-from scenario import (BOTH, MY, PG, Scenario, connect_options, insert, observer, run,
-                      wait_for_blocked)
+from scenario import BOTH, MY, PG, Scenario, insert, observer, run, wait_for_blocked
 
 
 class Outcomes(Scenario):
@@ -171,19 +166,14 @@ class Callbacks(Scenario):
             app.attempt(end, value="")
             self.assertEqual(called.exists(), end == "return")
 
-    def test_join_reports_callbacks_of_a_commit_without_writes(self) -> None:
-        """Such a commit is not logged, so the coordinator presumes an abort."""
+    def test_join_runs_callbacks_of_a_commit_without_writes(self) -> None:
+        """Such a commit is not logged, so only the leader's memory has its outcome."""
         self.needs("callbacks")
         self.needs("join callbacks")
-        log = self.enterContext(tempfile.NamedTemporaryFile("w"))
-        caller, service = self.driver(), Driver(self.client, log=log.file)
-        self.addCleanup(service.kill)
-        service.call("connect", **connect_options(deployment()))
+        caller, service = self.driver(), self.driver()
         caller.begin()
         service.join(caller)
         called = self.add_callback(service)
         service.finish()
         caller.finish()
-        cluster.wait_until("the service has logged the lost callback",
-                           lambda: "commit without writes" in Path(log.name).read_text())
-        self.assertFalse(called.exists())
+        cluster.wait_until("the callback has run", called.exists)

@@ -148,8 +148,25 @@ export interface FinishJoinRequest {
     resultDropped: boolean;
     failure?: JoinFailure;
     token: string;
+    tickets: Ticket[];
+    released: string[];
 }
 export declare const FinishJoinRequest: Message<FinishJoinRequest>;
+export interface AwaitJoinRequest {
+    gtrid: string;
+    waitMs: number;
+    released: string[];
+    token: string;
+}
+export declare const AwaitJoinRequest: Message<AwaitJoinRequest>;
+export interface AddBranchRequest {
+    gtrid: string;
+    branch?: BranchRequest;
+    openId: string;
+    joinId: string;
+    token: string;
+}
+export declare const AddBranchRequest: Message<AddBranchRequest>;
 export interface ClientCall {
     id: Integer64;
     begin?: BeginRequest;
@@ -162,6 +179,8 @@ export interface ClientCall {
     renewLease?: RenewLeaseRequest;
     startJoin?: StartJoinRequest;
     finishJoin?: FinishJoinRequest;
+    awaitJoin?: AwaitJoinRequest;
+    addBranch?: AddBranchRequest;
 }
 export declare const ClientCall: Message<ClientCall>;
 export declare const OutcomeNames: readonly ["UNSPECIFIED", "COMMITTED", "ABORTED", "UNKNOWN", "EXPIRED"];
@@ -351,6 +370,18 @@ export interface FinishJoinReply {
     abort?: Abort;
 }
 export declare const FinishJoinReply: Message<FinishJoinReply>;
+export interface AwaitJoinReply {
+    outcome: Outcome;
+    abort?: Abort;
+    heuristic: boolean;
+    pending: PendingBranch[];
+}
+export declare const AwaitJoinReply: Message<AwaitJoinReply>;
+export interface AddBranchReply {
+    branch?: RegisteredBranch;
+    remainingMs: number;
+}
+export declare const AddBranchReply: Message<AddBranchReply>;
 export interface ClientAnswer {
     id: Integer64;
     begin?: BeginReply;
@@ -364,6 +395,8 @@ export interface ClientAnswer {
     renewLease?: RenewLeaseReply;
     startJoin?: StartJoinReply;
     finishJoin?: FinishJoinReply;
+    awaitJoin?: AwaitJoinReply;
+    addBranch?: AddBranchReply;
 }
 export declare const ClientAnswer: Message<ClientAnswer>;
 export declare const Begin: Method<BeginRequest, BeginReply>;

@@ -1,8 +1,8 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
-exports.AcquireLockReply = exports.LockHolder = exports.CallError = exports.ReportFinishedReply = exports.GetReply = exports.Transaction = exports.Timing = exports.Moment = exports.MomentKindNames = exports.Branch = exports.BranchStateNames = exports.StateNames = exports.RollbackReply = exports.CommitReply = exports.OnePhaseNames = exports.Abort = exports.AbortCauseNames = exports.PendingBranch = exports.BeginReply = exports.RegisteredBranch = exports.BranchStatements = exports.BranchSteps = exports.OutcomeNames = exports.ClientCall = exports.FinishJoinRequest = exports.JoinFailure = exports.BranchCauseNames = exports.StartJoinRequest = exports.RenewLeaseRequest = exports.ReleaseLockRequest = exports.AcquireLockRequest = exports.LockOwner = exports.ReportFinishedRequest = exports.GetRequest = exports.RollbackRequest = exports.CommitRequest = exports.LocalCommitNames = exports.Ticket = exports.AcknowledgementNames = exports.BeginRequest = exports.TransactionIsolationNames = exports.ProtocolNames = exports.BranchRequest = exports.AppHeld = exports.FinisherNames = exports.DirectError = exports.ErrorDetail = exports.ReasonNames = exports.StatusDetails = exports.StatusDetailsAny = void 0;
-exports.Ask = exports.AskReply = exports.UnaskedResource = exports.AskRequest = exports.GetStatus = exports.GetStatusReply = exports.Check = exports.CheckLevelNames = exports.LogStatus = exports.LogServer = exports.ResourceStatus = exports.AgentTrouble = exports.AgentStatus = exports.GetStatusRequest = exports.Enlist = exports.EnlistReply = exports.EnlistRequest = exports.ExecuteStream = exports.ExecutePart = exports.Execute = exports.ExecuteReply = exports.ExecuteRequest = exports.Open = exports.OpenReply = exports.BranchVerdict = exports.BranchRefusal = exports.StatementResult = exports.ResultSet = exports.StatementError = exports.Row = exports.Column = exports.OpenRequest = exports.Statement = exports.Value = exports.IsolationLevelNames = exports.FinishJoin = exports.StartJoin = exports.Attend = exports.AttendReply = exports.AttendRequest = exports.ReportFinished = exports.Get = exports.Rollback = exports.Commit = exports.Begin = exports.ClientAnswer = exports.FinishJoinReply = exports.StartJoinReply = exports.RenewLeaseReply = exports.ReleaseLockReply = void 0;
-exports.Offer = exports.DirectOffer = exports.DirectRequest = exports.DirectPurposeNames = exports.Batch = exports.BatchReply = exports.BatchRequest = exports.BatchStatement = exports.RenewLease = exports.ReleaseLock = exports.AcquireLock = void 0;
+exports.CallError = exports.ReportFinishedReply = exports.GetReply = exports.Transaction = exports.Timing = exports.Moment = exports.MomentKindNames = exports.Branch = exports.BranchStateNames = exports.StateNames = exports.RollbackReply = exports.CommitReply = exports.OnePhaseNames = exports.Abort = exports.AbortCauseNames = exports.PendingBranch = exports.BeginReply = exports.RegisteredBranch = exports.BranchStatements = exports.BranchSteps = exports.OutcomeNames = exports.ClientCall = exports.AddBranchRequest = exports.AwaitJoinRequest = exports.FinishJoinRequest = exports.JoinFailure = exports.BranchCauseNames = exports.StartJoinRequest = exports.RenewLeaseRequest = exports.ReleaseLockRequest = exports.AcquireLockRequest = exports.LockOwner = exports.ReportFinishedRequest = exports.GetRequest = exports.RollbackRequest = exports.CommitRequest = exports.LocalCommitNames = exports.Ticket = exports.AcknowledgementNames = exports.BeginRequest = exports.TransactionIsolationNames = exports.ProtocolNames = exports.BranchRequest = exports.AppHeld = exports.FinisherNames = exports.DirectError = exports.ErrorDetail = exports.ReasonNames = exports.StatusDetails = exports.StatusDetailsAny = void 0;
+exports.GetStatus = exports.GetStatusReply = exports.Check = exports.CheckLevelNames = exports.LogStatus = exports.LogServer = exports.ResourceStatus = exports.AgentTrouble = exports.AgentStatus = exports.GetStatusRequest = exports.Enlist = exports.EnlistReply = exports.EnlistRequest = exports.ExecuteStream = exports.ExecutePart = exports.Execute = exports.ExecuteReply = exports.ExecuteRequest = exports.Open = exports.OpenReply = exports.BranchVerdict = exports.BranchRefusal = exports.StatementResult = exports.ResultSet = exports.StatementError = exports.Row = exports.Column = exports.OpenRequest = exports.Statement = exports.Value = exports.IsolationLevelNames = exports.FinishJoin = exports.StartJoin = exports.Attend = exports.AttendReply = exports.AttendRequest = exports.ReportFinished = exports.Get = exports.Rollback = exports.Commit = exports.Begin = exports.ClientAnswer = exports.AddBranchReply = exports.AwaitJoinReply = exports.FinishJoinReply = exports.StartJoinReply = exports.RenewLeaseReply = exports.ReleaseLockReply = exports.AcquireLockReply = exports.LockHolder = void 0;
+exports.Offer = exports.DirectOffer = exports.DirectRequest = exports.DirectPurposeNames = exports.Batch = exports.BatchReply = exports.BatchRequest = exports.BatchStatement = exports.RenewLease = exports.ReleaseLock = exports.AcquireLock = exports.Ask = exports.AskReply = exports.UnaskedResource = exports.AskRequest = void 0;
 // Made from proto/assent/v1 by tools/make-wire.mjs: change that instead.
 const codec_js_1 = require("../wire/codec.js");
 exports.StatusDetailsAny = new codec_js_1.Message('StatusDetailsAny', [
@@ -184,6 +184,21 @@ exports.FinishJoinRequest = new codec_js_1.Message('FinishJoinRequest', [
     [4, 'resultDropped', 'bool', 'single'],
     [5, 'failure', exports.JoinFailure, 'optional'],
     [6, 'token', 'string', 'single'],
+    [7, 'tickets', exports.Ticket, 'repeated'],
+    [8, 'released', 'string', 'repeated'],
+]);
+exports.AwaitJoinRequest = new codec_js_1.Message('AwaitJoinRequest', [
+    [1, 'gtrid', 'string', 'single'],
+    [2, 'waitMs', 'uint32', 'single'],
+    [3, 'released', 'string', 'repeated'],
+    [4, 'token', 'string', 'single'],
+]);
+exports.AddBranchRequest = new codec_js_1.Message('AddBranchRequest', [
+    [1, 'gtrid', 'string', 'single'],
+    [2, 'branch', exports.BranchRequest, 'optional'],
+    [3, 'openId', 'string', 'single'],
+    [4, 'joinId', 'string', 'single'],
+    [5, 'token', 'string', 'single'],
 ]);
 exports.ClientCall = new codec_js_1.Message('ClientCall', [
     [1, 'id', 'uint64', 'single'],
@@ -197,6 +212,8 @@ exports.ClientCall = new codec_js_1.Message('ClientCall', [
     [9, 'renewLease', exports.RenewLeaseRequest, 'optional'],
     [10, 'startJoin', exports.StartJoinRequest, 'optional'],
     [11, 'finishJoin', exports.FinishJoinRequest, 'optional'],
+    [12, 'awaitJoin', exports.AwaitJoinRequest, 'optional'],
+    [13, 'addBranch', exports.AddBranchRequest, 'optional'],
 ]);
 exports.OutcomeNames = [
     'UNSPECIFIED',
@@ -414,6 +431,16 @@ exports.FinishJoinReply = new codec_js_1.Message('FinishJoinReply', [
     [1, 'outcome', exports.OutcomeNames, 'single'],
     [2, 'abort', exports.Abort, 'optional'],
 ]);
+exports.AwaitJoinReply = new codec_js_1.Message('AwaitJoinReply', [
+    [1, 'outcome', exports.OutcomeNames, 'single'],
+    [2, 'abort', exports.Abort, 'optional'],
+    [3, 'heuristic', 'bool', 'single'],
+    [4, 'pending', exports.PendingBranch, 'repeated'],
+]);
+exports.AddBranchReply = new codec_js_1.Message('AddBranchReply', [
+    [1, 'branch', exports.RegisteredBranch, 'optional'],
+    [2, 'remainingMs', 'uint32', 'single'],
+]);
 exports.ClientAnswer = new codec_js_1.Message('ClientAnswer', [
     [1, 'id', 'uint64', 'single'],
     [2, 'begin', exports.BeginReply, 'optional'],
@@ -427,6 +454,8 @@ exports.ClientAnswer = new codec_js_1.Message('ClientAnswer', [
     [10, 'renewLease', exports.RenewLeaseReply, 'optional'],
     [11, 'startJoin', exports.StartJoinReply, 'optional'],
     [12, 'finishJoin', exports.FinishJoinReply, 'optional'],
+    [13, 'awaitJoin', exports.AwaitJoinReply, 'optional'],
+    [14, 'addBranch', exports.AddBranchReply, 'optional'],
 ]);
 exports.Begin = {
     path: '/assent.v1.TransactionService/Begin', name: 'Begin', request: exports.BeginRequest, reply: exports.BeginReply,

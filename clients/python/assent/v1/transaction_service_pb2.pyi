@@ -55,6 +55,28 @@ TRANSACTION_ISOLATION_SERIALIZABLE: TransactionIsolation
 TRANSACTION_ISOLATION_SNAPSHOT: TransactionIsolation
 TRANSACTION_ISOLATION_UNSPECIFIED: TransactionIsolation
 
+class AddBranchReply(_message.Message):
+    __slots__ = ["branch", "remaining_ms"]
+    BRANCH_FIELD_NUMBER: _ClassVar[int]
+    REMAINING_MS_FIELD_NUMBER: _ClassVar[int]
+    branch: RegisteredBranch
+    remaining_ms: int
+    def __init__(self, branch: _Optional[_Union[RegisteredBranch, _Mapping]] = ..., remaining_ms: _Optional[int] = ...) -> None: ...
+
+class AddBranchRequest(_message.Message):
+    __slots__ = ["branch", "gtrid", "join_id", "open_id", "token"]
+    BRANCH_FIELD_NUMBER: _ClassVar[int]
+    GTRID_FIELD_NUMBER: _ClassVar[int]
+    JOIN_ID_FIELD_NUMBER: _ClassVar[int]
+    OPEN_ID_FIELD_NUMBER: _ClassVar[int]
+    TOKEN_FIELD_NUMBER: _ClassVar[int]
+    branch: BranchRequest
+    gtrid: str
+    join_id: str
+    open_id: str
+    token: str
+    def __init__(self, gtrid: _Optional[str] = ..., branch: _Optional[_Union[BranchRequest, _Mapping]] = ..., open_id: _Optional[str] = ..., join_id: _Optional[str] = ..., token: _Optional[str] = ...) -> None: ...
+
 class AttendReply(_message.Message):
     __slots__ = []
     def __init__(self) -> None: ...
@@ -64,6 +86,30 @@ class AttendRequest(_message.Message):
     CLIENT_FIELD_NUMBER: _ClassVar[int]
     client: int
     def __init__(self, client: _Optional[int] = ...) -> None: ...
+
+class AwaitJoinReply(_message.Message):
+    __slots__ = ["abort", "heuristic", "outcome", "pending"]
+    ABORT_FIELD_NUMBER: _ClassVar[int]
+    HEURISTIC_FIELD_NUMBER: _ClassVar[int]
+    OUTCOME_FIELD_NUMBER: _ClassVar[int]
+    PENDING_FIELD_NUMBER: _ClassVar[int]
+    abort: _common_pb2.Abort
+    heuristic: bool
+    outcome: _common_pb2.Outcome
+    pending: _containers.RepeatedCompositeFieldContainer[PendingBranch]
+    def __init__(self, outcome: _Optional[_Union[_common_pb2.Outcome, str]] = ..., abort: _Optional[_Union[_common_pb2.Abort, _Mapping]] = ..., heuristic: bool = ..., pending: _Optional[_Iterable[_Union[PendingBranch, _Mapping]]] = ...) -> None: ...
+
+class AwaitJoinRequest(_message.Message):
+    __slots__ = ["gtrid", "released", "token", "wait_ms"]
+    GTRID_FIELD_NUMBER: _ClassVar[int]
+    RELEASED_FIELD_NUMBER: _ClassVar[int]
+    TOKEN_FIELD_NUMBER: _ClassVar[int]
+    WAIT_MS_FIELD_NUMBER: _ClassVar[int]
+    gtrid: str
+    released: _containers.RepeatedScalarFieldContainer[str]
+    token: str
+    wait_ms: int
+    def __init__(self, gtrid: _Optional[str] = ..., wait_ms: _Optional[int] = ..., released: _Optional[_Iterable[str]] = ..., token: _Optional[str] = ...) -> None: ...
 
 class BeginReply(_message.Message):
     __slots__ = ["branches", "groups", "gtrid", "isolation", "one_phase", "outcome", "protocol", "remaining_ms", "token"]
@@ -146,8 +192,10 @@ class CallError(_message.Message):
     def __init__(self, code: _Optional[int] = ..., message: _Optional[str] = ..., detail: _Optional[_Union[_common_pb2.ErrorDetail, _Mapping]] = ...) -> None: ...
 
 class ClientAnswer(_message.Message):
-    __slots__ = ["acquire_lock", "begin", "commit", "error", "finish_join", "get", "id", "release_lock", "renew_lease", "report_finished", "rollback", "start_join"]
+    __slots__ = ["acquire_lock", "add_branch", "await_join", "begin", "commit", "error", "finish_join", "get", "id", "release_lock", "renew_lease", "report_finished", "rollback", "start_join"]
     ACQUIRE_LOCK_FIELD_NUMBER: _ClassVar[int]
+    ADD_BRANCH_FIELD_NUMBER: _ClassVar[int]
+    AWAIT_JOIN_FIELD_NUMBER: _ClassVar[int]
     BEGIN_FIELD_NUMBER: _ClassVar[int]
     COMMIT_FIELD_NUMBER: _ClassVar[int]
     ERROR_FIELD_NUMBER: _ClassVar[int]
@@ -160,6 +208,8 @@ class ClientAnswer(_message.Message):
     ROLLBACK_FIELD_NUMBER: _ClassVar[int]
     START_JOIN_FIELD_NUMBER: _ClassVar[int]
     acquire_lock: _common_pb2.AcquireLockReply
+    add_branch: AddBranchReply
+    await_join: AwaitJoinReply
     begin: BeginReply
     commit: CommitReply
     error: CallError
@@ -171,7 +221,7 @@ class ClientAnswer(_message.Message):
     report_finished: ReportFinishedReply
     rollback: RollbackReply
     start_join: StartJoinReply
-    def __init__(self, id: _Optional[int] = ..., begin: _Optional[_Union[BeginReply, _Mapping]] = ..., commit: _Optional[_Union[CommitReply, _Mapping]] = ..., rollback: _Optional[_Union[RollbackReply, _Mapping]] = ..., get: _Optional[_Union[GetReply, _Mapping]] = ..., report_finished: _Optional[_Union[ReportFinishedReply, _Mapping]] = ..., error: _Optional[_Union[CallError, _Mapping]] = ..., acquire_lock: _Optional[_Union[_common_pb2.AcquireLockReply, _Mapping]] = ..., release_lock: _Optional[_Union[_common_pb2.ReleaseLockReply, _Mapping]] = ..., renew_lease: _Optional[_Union[_common_pb2.RenewLeaseReply, _Mapping]] = ..., start_join: _Optional[_Union[StartJoinReply, _Mapping]] = ..., finish_join: _Optional[_Union[FinishJoinReply, _Mapping]] = ...) -> None: ...
+    def __init__(self, id: _Optional[int] = ..., begin: _Optional[_Union[BeginReply, _Mapping]] = ..., commit: _Optional[_Union[CommitReply, _Mapping]] = ..., rollback: _Optional[_Union[RollbackReply, _Mapping]] = ..., get: _Optional[_Union[GetReply, _Mapping]] = ..., report_finished: _Optional[_Union[ReportFinishedReply, _Mapping]] = ..., error: _Optional[_Union[CallError, _Mapping]] = ..., acquire_lock: _Optional[_Union[_common_pb2.AcquireLockReply, _Mapping]] = ..., release_lock: _Optional[_Union[_common_pb2.ReleaseLockReply, _Mapping]] = ..., renew_lease: _Optional[_Union[_common_pb2.RenewLeaseReply, _Mapping]] = ..., start_join: _Optional[_Union[StartJoinReply, _Mapping]] = ..., finish_join: _Optional[_Union[FinishJoinReply, _Mapping]] = ..., await_join: _Optional[_Union[AwaitJoinReply, _Mapping]] = ..., add_branch: _Optional[_Union[AddBranchReply, _Mapping]] = ...) -> None: ...
 
 class ClientAnswers(_message.Message):
     __slots__ = ["answers"]
@@ -180,8 +230,10 @@ class ClientAnswers(_message.Message):
     def __init__(self, answers: _Optional[_Iterable[_Union[ClientAnswer, _Mapping]]] = ...) -> None: ...
 
 class ClientCall(_message.Message):
-    __slots__ = ["acquire_lock", "begin", "commit", "finish_join", "get", "id", "release_lock", "renew_lease", "report_finished", "rollback", "start_join"]
+    __slots__ = ["acquire_lock", "add_branch", "await_join", "begin", "commit", "finish_join", "get", "id", "release_lock", "renew_lease", "report_finished", "rollback", "start_join"]
     ACQUIRE_LOCK_FIELD_NUMBER: _ClassVar[int]
+    ADD_BRANCH_FIELD_NUMBER: _ClassVar[int]
+    AWAIT_JOIN_FIELD_NUMBER: _ClassVar[int]
     BEGIN_FIELD_NUMBER: _ClassVar[int]
     COMMIT_FIELD_NUMBER: _ClassVar[int]
     FINISH_JOIN_FIELD_NUMBER: _ClassVar[int]
@@ -193,6 +245,8 @@ class ClientCall(_message.Message):
     ROLLBACK_FIELD_NUMBER: _ClassVar[int]
     START_JOIN_FIELD_NUMBER: _ClassVar[int]
     acquire_lock: _common_pb2.AcquireLockRequest
+    add_branch: AddBranchRequest
+    await_join: AwaitJoinRequest
     begin: BeginRequest
     commit: CommitRequest
     finish_join: FinishJoinRequest
@@ -203,7 +257,7 @@ class ClientCall(_message.Message):
     report_finished: ReportFinishedRequest
     rollback: RollbackRequest
     start_join: StartJoinRequest
-    def __init__(self, id: _Optional[int] = ..., begin: _Optional[_Union[BeginRequest, _Mapping]] = ..., commit: _Optional[_Union[CommitRequest, _Mapping]] = ..., rollback: _Optional[_Union[RollbackRequest, _Mapping]] = ..., get: _Optional[_Union[GetRequest, _Mapping]] = ..., report_finished: _Optional[_Union[ReportFinishedRequest, _Mapping]] = ..., acquire_lock: _Optional[_Union[_common_pb2.AcquireLockRequest, _Mapping]] = ..., release_lock: _Optional[_Union[_common_pb2.ReleaseLockRequest, _Mapping]] = ..., renew_lease: _Optional[_Union[_common_pb2.RenewLeaseRequest, _Mapping]] = ..., start_join: _Optional[_Union[StartJoinRequest, _Mapping]] = ..., finish_join: _Optional[_Union[FinishJoinRequest, _Mapping]] = ...) -> None: ...
+    def __init__(self, id: _Optional[int] = ..., begin: _Optional[_Union[BeginRequest, _Mapping]] = ..., commit: _Optional[_Union[CommitRequest, _Mapping]] = ..., rollback: _Optional[_Union[RollbackRequest, _Mapping]] = ..., get: _Optional[_Union[GetRequest, _Mapping]] = ..., report_finished: _Optional[_Union[ReportFinishedRequest, _Mapping]] = ..., acquire_lock: _Optional[_Union[_common_pb2.AcquireLockRequest, _Mapping]] = ..., release_lock: _Optional[_Union[_common_pb2.ReleaseLockRequest, _Mapping]] = ..., renew_lease: _Optional[_Union[_common_pb2.RenewLeaseRequest, _Mapping]] = ..., start_join: _Optional[_Union[StartJoinRequest, _Mapping]] = ..., finish_join: _Optional[_Union[FinishJoinRequest, _Mapping]] = ..., await_join: _Optional[_Union[AwaitJoinRequest, _Mapping]] = ..., add_branch: _Optional[_Union[AddBranchRequest, _Mapping]] = ...) -> None: ...
 
 class ClientCalls(_message.Message):
     __slots__ = ["calls", "client"]
@@ -258,20 +312,24 @@ class FinishJoinReply(_message.Message):
     def __init__(self, outcome: _Optional[_Union[_common_pb2.Outcome, str]] = ..., abort: _Optional[_Union[_common_pb2.Abort, _Mapping]] = ...) -> None: ...
 
 class FinishJoinRequest(_message.Message):
-    __slots__ = ["failure", "gtrid", "join_id", "result", "result_dropped", "token"]
+    __slots__ = ["failure", "gtrid", "join_id", "released", "result", "result_dropped", "tickets", "token"]
     FAILURE_FIELD_NUMBER: _ClassVar[int]
     GTRID_FIELD_NUMBER: _ClassVar[int]
     JOIN_ID_FIELD_NUMBER: _ClassVar[int]
+    RELEASED_FIELD_NUMBER: _ClassVar[int]
     RESULT_DROPPED_FIELD_NUMBER: _ClassVar[int]
     RESULT_FIELD_NUMBER: _ClassVar[int]
+    TICKETS_FIELD_NUMBER: _ClassVar[int]
     TOKEN_FIELD_NUMBER: _ClassVar[int]
     failure: JoinFailure
     gtrid: str
     join_id: str
+    released: _containers.RepeatedScalarFieldContainer[str]
     result: bytes
     result_dropped: bool
+    tickets: _containers.RepeatedCompositeFieldContainer[_common_pb2.Ticket]
     token: str
-    def __init__(self, gtrid: _Optional[str] = ..., join_id: _Optional[str] = ..., result: _Optional[bytes] = ..., result_dropped: bool = ..., failure: _Optional[_Union[JoinFailure, _Mapping]] = ..., token: _Optional[str] = ...) -> None: ...
+    def __init__(self, gtrid: _Optional[str] = ..., join_id: _Optional[str] = ..., result: _Optional[bytes] = ..., result_dropped: bool = ..., failure: _Optional[_Union[JoinFailure, _Mapping]] = ..., token: _Optional[str] = ..., tickets: _Optional[_Iterable[_Union[_common_pb2.Ticket, _Mapping]]] = ..., released: _Optional[_Iterable[str]] = ...) -> None: ...
 
 class GetReply(_message.Message):
     __slots__ = ["transaction"]

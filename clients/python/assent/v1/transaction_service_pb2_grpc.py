@@ -40,6 +40,16 @@ class TransactionServiceStub(object):
                 request_serializer=assent_dot_v1_dot_transaction__service__pb2.FinishJoinRequest.SerializeToString,
                 response_deserializer=assent_dot_v1_dot_transaction__service__pb2.FinishJoinReply.FromString,
                 )
+        self.AwaitJoin = channel.unary_unary(
+                '/assent.v1.TransactionService/AwaitJoin',
+                request_serializer=assent_dot_v1_dot_transaction__service__pb2.AwaitJoinRequest.SerializeToString,
+                response_deserializer=assent_dot_v1_dot_transaction__service__pb2.AwaitJoinReply.FromString,
+                )
+        self.AddBranch = channel.unary_unary(
+                '/assent.v1.TransactionService/AddBranch',
+                request_serializer=assent_dot_v1_dot_transaction__service__pb2.AddBranchRequest.SerializeToString,
+                response_deserializer=assent_dot_v1_dot_transaction__service__pb2.AddBranchReply.FromString,
+                )
         self.Get = channel.unary_unary(
                 '/assent.v1.TransactionService/Get',
                 request_serializer=assent_dot_v1_dot_transaction__service__pb2.GetRequest.SerializeToString,
@@ -115,6 +125,25 @@ class TransactionServiceServicer(object):
         """Finishes a join, after its last statement has returned and its app-held branches are prepared,
         and before the service answers its caller. Idempotent. Besides the errors above:
         NOT_FOUND            the transaction is active and has no such join.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
+    def AwaitJoin(self, request, context):
+        """Waits for the outcome after FinishJoin, so that a called service can finish its own branches and
+        run its callbacks (docs/internals/held-joins.md). Idempotent.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
+    def AddBranch(self, request, context):
+        """Registers an app-held branch of an active transaction, as BeginRequest.branches does. Idempotent
+        for one open_id. Older coordinators return UNIMPLEMENTED: call BranchService.Enlist instead.
+        Besides the errors above, and those of BeginRequest.branches:
+        FAILED_PRECONDITION  NOT_ACTIVE: the transaction or the join accepts no more work.
+        SEQUENCE_GAP: the open_id was used for another branch.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -200,6 +229,16 @@ def add_TransactionServiceServicer_to_server(servicer, server) -> None:
                     servicer.FinishJoin,
                     request_deserializer=assent_dot_v1_dot_transaction__service__pb2.FinishJoinRequest.FromString,
                     response_serializer=assent_dot_v1_dot_transaction__service__pb2.FinishJoinReply.SerializeToString,
+            ),
+            'AwaitJoin': grpc.unary_unary_rpc_method_handler(
+                    servicer.AwaitJoin,
+                    request_deserializer=assent_dot_v1_dot_transaction__service__pb2.AwaitJoinRequest.FromString,
+                    response_serializer=assent_dot_v1_dot_transaction__service__pb2.AwaitJoinReply.SerializeToString,
+            ),
+            'AddBranch': grpc.unary_unary_rpc_method_handler(
+                    servicer.AddBranch,
+                    request_deserializer=assent_dot_v1_dot_transaction__service__pb2.AddBranchRequest.FromString,
+                    response_serializer=assent_dot_v1_dot_transaction__service__pb2.AddBranchReply.SerializeToString,
             ),
             'Get': grpc.unary_unary_rpc_method_handler(
                     servicer.Get,
@@ -323,6 +362,40 @@ class TransactionService(object):
         return grpc.experimental.unary_unary(request, target, '/assent.v1.TransactionService/FinishJoin',
             assent_dot_v1_dot_transaction__service__pb2.FinishJoinRequest.SerializeToString,
             assent_dot_v1_dot_transaction__service__pb2.FinishJoinReply.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def AwaitJoin(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/assent.v1.TransactionService/AwaitJoin',
+            assent_dot_v1_dot_transaction__service__pb2.AwaitJoinRequest.SerializeToString,
+            assent_dot_v1_dot_transaction__service__pb2.AwaitJoinReply.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def AddBranch(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/assent.v1.TransactionService/AddBranch',
+            assent_dot_v1_dot_transaction__service__pb2.AddBranchRequest.SerializeToString,
+            assent_dot_v1_dot_transaction__service__pb2.AddBranchReply.FromString,
             options, channel_credentials,
             insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
 
