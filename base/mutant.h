@@ -132,6 +132,10 @@ namespace assent {
   X(kJoinFinishedTwice, "join_finished_twice")       /* a duplicate counts for another join */     \
   X(kJoinFailureIgnored, "join_failure_ignored")     /* a failed join counts as finished */        \
   X(kJoinKeyForgotten, "join_key_forgotten")         /* once its join has finished */              \
+  X(kJoinTicketOfOther, "join_ticket_of_other")      /* H3 of held-joins.md */                     \
+  X(kHeldNotAwaited, "held_not_awaited")             /* H4: applied without a join's branch */     \
+  X(kHeldToldEarly, "held_told_early")               /* H1: COMMITTED before the decision */       \
+  X(kReleaseIgnored, "release_ignored")              /* the agent expects the service's commit */  \
   X(kJoinKeyTakenOver, "join_key_taken_over")        /* a retry replaces an unfinished join */     \
   /* Absent branches (10.2). */                                                                    \
   X(kAbsenceNotAsked, "absence_not_asked")           /* other agents' journals are ignored */      \

@@ -21,6 +21,8 @@ constexpr Rule kRules[] = {
     {"Rollback", kServices},
     {"StartJoin", kServices},
     {"FinishJoin", kServices},
+    {"AwaitJoin", kServices},
+    {"AddBranch", kServices},
     {"ReportFinished", kServices},
     {"Open", kServices},
     {"Execute", kServices},

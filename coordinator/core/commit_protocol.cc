@@ -31,6 +31,17 @@ std::vector<Gid> CommitProtocol::Awaited() const {
   return gids;
 }
 
+const CommitProtocol::Branch* CommitProtocol::Newest(const Gid& gid) const {
+  if (gid.gtrid != gtrid_ || gid.bqual.branch >= branches_.size()) return nullptr;
+  const Branch& branch = branches_[gid.bqual.branch];
+  return branch.gid == gid ? &branch : nullptr;
+}
+
+const Gid* CommitProtocol::RegisteredAs(const RegistrationId& id) const {
+  const auto known = registrations_.find(id);
+  return known == registrations_.end() ? nullptr : &known->second;
+}
+
 bool CommitProtocol::IsVoid(const Gid& gid) const {
   return WasGivenOut(gid) && gid.bqual.attempt < branches_[gid.bqual.branch].gid.bqual.attempt;
 }
@@ -88,6 +99,10 @@ std::vector<Action> CommitProtocol::RegisterAgain(const Register& event) {
     return {RefuseRegistration{event.id, RegistrationRefusal::kUnknownBranch}};
   }
   Branch& branch = branches_[event.again->bqual.branch];
+  // Its service would take COMMITTED for the outcome of the voided attempt.
+  if (branch.app_held && !branch.app_held->join.empty()) {
+    return {RefuseRegistration{event.id, RegistrationRefusal::kUnknownBranch}};
+  }
   if (branch.gid.bqual.attempt >= kAttemptsMax) {
     return {RefuseRegistration{event.id, RegistrationRefusal::kTooManyAttempts}};
   }
@@ -134,6 +149,8 @@ void CommitProtocol::Count(const Ticket& ticket) {
   }
   if (branch == nullptr || branch->phase != BranchPhase::kPreparing) return;
   if (!MayVote(*branch, ticket.agent_incarnation)) return;
+  // An agent verifies every branch that it has to finish.
+  if (branch->app_held && branch->app_held->released && ticket.agent_incarnation == 0) return;
   branch->phase = ticket.read_only ? BranchPhase::kReadOnly : BranchPhase::kYes;
   branch->evidence = ticket.evidence;
   branch->stamp = ticket.stamp;
@@ -172,6 +189,15 @@ std::vector<Action> CommitProtocol::On(const DeadlockFound& event) {
 
 std::vector<Action> CommitProtocol::On(const JoinFailed& event) {
   return AbortAt(event.resource, event.reason);
+}
+
+std::vector<Action> CommitProtocol::On(const BranchReleased& event) {
+  Branch* branch = Find(event.gid);
+  if (branch == nullptr || !branch->app_held || branch->app_held->join.empty()) return {};
+  if (MutantOn(Mutant::kReleaseIgnored)) return {};
+  branch->app_held->finisher = Finisher::kAgent;
+  branch->app_held->released = true;
+  return {};
 }
 
 std::vector<Action> CommitProtocol::AbortAt(const std::string& resource, AbortReason reason) {
@@ -235,9 +261,7 @@ std::vector<Action> CommitProtocol::On(const HolderRestarted& event) {
 }
 
 CommitProtocol::Branch* CommitProtocol::Find(const Gid& gid) {
-  if (gid.gtrid != gtrid_ || gid.bqual.branch >= branches_.size()) return nullptr;
-  Branch& branch = branches_[gid.bqual.branch];
-  return branch.gid == gid ? &branch : nullptr;  // Not a vote of an attempt that was voided.
+  return const_cast<Branch*>(Newest(gid));
 }
 
 // Model: Abort.

@@ -25,10 +25,11 @@ inline constexpr uint32_t kBranchesMax = 64;
 inline constexpr uint32_t kAttemptsMax = 64;
 
 // Names one request to register, so that a repeat is answered alike: chosen by the agent, unique
-// within its incarnation.
+// within its incarnation; or chosen by the client that calls AddBranch.
 struct RegistrationId {
   uint64_t agent_incarnation = 0;
   uint64_t request = 0;
+  std::string open_id{};
 
   auto operator<=>(const RegistrationId&) const = default;
 };
@@ -75,6 +76,10 @@ struct DeadlockFound {
 struct JoinFailed {
   AbortReason reason;
   std::string resource{};  // Where it failed, if known.
+};
+// A called service will not finish this branch (docs/internals/held-joins.md).
+struct BranchReleased {
+  Gid gid;
 };
 // Votes are missing after prepare_timeout. `unreachable`: branches whose agent has no link now.
 struct PrepareTimedOut {
@@ -134,11 +139,12 @@ struct LocalCommitEnded {
   AbortReason abort{};
 };
 
-using Event = std::variant<RegisterAtBegin, Register, CommitAsked, RollbackAsked, DeadlinePassed,
-                           ClientGone, DeadlockFound, JoinFailed, PrepareTimedOut, VoteReceived,
-                           BranchLost, HolderRestarted, DecisionApplied, ProposalRefused,
-                           ProposalInDoubt, LaterTermApplied, BeginApplied, VoterAnswered, AskAgain,
-                           LocalCommitWanted, OnePhaseRuledOut, LocalCommitEnded>;
+using Event =
+    std::variant<RegisterAtBegin, Register, CommitAsked, RollbackAsked, DeadlinePassed, ClientGone,
+                 DeadlockFound, JoinFailed, BranchReleased, PrepareTimedOut, VoteReceived,
+                 BranchLost, HolderRestarted, DecisionApplied, ProposalRefused, ProposalInDoubt,
+                 LaterTermApplied, BeginApplied, VoterAnswered, AskAgain, LocalCommitWanted,
+                 OnePhaseRuledOut, LocalCommitEnded>;
 
 // ---- What must happen next, in this order -------------------------------------------------------
 
@@ -233,6 +239,10 @@ class CommitProtocol {
   virtual const Ticket* granted() const { return nullptr; }
   // Branches whose vote is still awaited.
   std::vector<Gid> Awaited() const;
+  // Null unless this is the newest attempt of a branch.
+  const Branch* Newest(const Gid& gid) const;
+  // The gid that this request was given; null if it was not registered.
+  const Gid* RegisteredAs(const RegistrationId& id) const;
   // An attempt that was replaced by a newer one: it will never be committed.
   bool IsVoid(const Gid& gid) const;
 
@@ -264,6 +274,7 @@ class CommitProtocol {
   std::vector<Action> On(const ClientGone& event);
   std::vector<Action> On(const DeadlockFound& event);
   std::vector<Action> On(const JoinFailed& event);
+  std::vector<Action> On(const BranchReleased& event);
   std::vector<Action> On(const PrepareTimedOut& event);
   std::vector<Action> On(const VoteReceived& event);
   std::vector<Action> On(const BranchLost& event);

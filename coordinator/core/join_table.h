@@ -38,6 +38,10 @@ class JoinTable {
   // Idempotent; the first result is kept. Returns false if no such join was started.
   bool Finish(const std::string& id, std::optional<std::string> result);
 
+  bool IsUnfinished(const std::string& id) const {
+    const auto known = joins_.find(id);
+    return known != joins_.end() && !known->second.finished;
+  }
   // Whether the transaction may leave the ACTIVE state to collect votes.
   bool AllFinished() const;
   // Whether every unfinished join is open-ended.

@@ -15,6 +15,11 @@ PhaseTwo::PhaseTwo(Decision decision, const std::map<uint32_t, AppHeld>& app_hel
     if (auto known = app_held.find(decided.bqual.branch); known != app_held.end()) {
       branch.app_held = known->second;
       branch.left_to_app = EndedByApp(branch) && !MutantOn(Mutant::kGraceSkipped);
+      // Its evidence may predate the release, and then says that the application commits it.
+      branch.missing = known->second.released;
+      if (branch.left_to_app && branch.IsOfJoin() && MutantOn(Mutant::kHeldNotAwaited)) {
+        branch.phase = BranchPhase::kDone;
+      }
     }
     branches_.push_back(std::move(branch));
   }
@@ -56,6 +61,12 @@ bool PhaseTwo::AwaitsAgents() const {
 bool PhaseTwo::AwaitsApplication() const {
   return std::any_of(branches_.begin(), branches_.end(), [](const Branch& b) {
     return b.phase == BranchPhase::kPending && b.left_to_app;
+  });
+}
+
+bool PhaseTwo::AwaitsCaller() const {
+  return std::ranges::any_of(branches_, [](const Branch& b) {
+    return b.phase == BranchPhase::kPending && b.left_to_app && !b.IsOfJoin();
   });
 }
 

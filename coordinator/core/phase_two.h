@@ -70,7 +70,7 @@ struct SendFinish {
   std::optional<AppHeld> app_held;
   bool missing = false;  // See ApplicationMissed.
 };
-// Some branches are the application's to commit: answer it at once, and start finish_grace.
+// Some branches are left to applications: start finish_grace.
 struct AwaitApplication {};
 struct ProposeHeuristic {
   Gid gid;
@@ -104,6 +104,9 @@ class PhaseTwo {
     std::string detail;
     bool absent = false;   // See BranchWaits.
     bool missing = false;  // See ApplicationMissed.
+
+    // A called service finishes it, rather than the caller of Commit.
+    bool IsOfJoin() const { return app_held && !app_held->join.empty(); }
   };
 
   // `app_held`: by branch number, as far as this node knows.
@@ -121,6 +124,7 @@ class PhaseTwo {
   std::vector<Gid> Pending() const;
   bool AwaitsAgents() const;       // A branch is pending and not left to the application.
   bool AwaitsApplication() const;  // A branch is pending and left to the application.
+  bool AwaitsCaller() const;       // The same for the caller of Commit, which must not wait then.
   bool IsLeftToApp(const Gid& gid) const;
   // Whether an agent must not take the branch's absence for the application's commit.
   bool IsMissing(const Gid& gid) const;

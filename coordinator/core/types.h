@@ -56,6 +56,8 @@ struct AppHeld {
   MonotonicTime named{};     // The session had this id then, or before.
   bool promoted = false;     // Its transaction began before the branch was registered.
   std::string local_name{};  // Of a promoted branch on MariaDB or MySQL.
+  std::string join{};        // The id of the join that AddBranch named, if any.
+  bool released = false;     // That join's service has left it to the agent.
 
   bool operator==(const AppHeld&) const = default;
 };

@@ -10,7 +10,7 @@ add_library(assent_coordinator_driver STATIC
   driver/driver.cc driver/drivers.cc driver/group_keeper.cc driver/log_follower.cc
   history/history_commands.cc history/history_keeper.cc history/vote_checks.cc
   isolation/order_guards.cc isolation/snapshots.cc
-  joins/joins.cc
+  joins/joins.cc joins/outcome_waits.cc
   locks/deadlock_breaker.cc locks/locks.cc locks/transaction_ages.cc locks/watched_owners.cc
   monitoring/group_metrics.cc
   one_phase/one_phase_commits.cc
@@ -20,7 +20,7 @@ add_library(assent_coordinator_driver STATIC
   resources/catalog_keeper.cc resources/examinations.cc resources/resource_maintenance.cc
   state/agent_registry.cc state/driver_metrics.cc state/left_keys.cc state/node.cc state/past_transactions.cc
   status/group_status.cc
-  transactions/absent_branches.cc transactions/admission.cc transactions/attending_clients.cc
+  transactions/absent_branches.cc transactions/admission.cc transactions/attending_clients.cc transactions/client_branches.cc
   transactions/commit_barrier.cc transactions/end_batch.cc transactions/finishing_transactions.cc
   transactions/live_transactions.cc transactions/recorded_transactions.cc transactions/transaction_views.cc
   transactions/decision_report.cc transactions/one_phase_log.cc transactions/part_caller.cc transactions/read_barriers.cc transactions/views.cc)

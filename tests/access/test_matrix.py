@@ -19,6 +19,7 @@ CALLERS = NODE | AGENT | SERVICE | MONITOR | REVOKED | {"stranger"}
 # Follows docs/reference/policy.md. It must not be derived from the servers' table.
 ALLOWED = {call: callers for callers, calls in [
     (SERVICE, "Batch Begin Commit Rollback StartJoin FinishJoin ReportFinished"),
+    (SERVICE, "AddBranch AwaitJoin"),
     (SERVICE, "Open Execute ExecuteStream Enlist Vote"),
     (SERVICE | OPERATOR, "Attend AcquireLock ReleaseLock RenewLease CheckLock WatchLock Ask"),
     (SERVICE | MONITOR | NODE, "GetStatus Get Converse Offer"),

@@ -28,6 +28,9 @@ def check_gtrid_gives_nothing(bed: Testbed) -> None:
         (bed.pg, "Vote", {"gid": branch.gid, "app_held": {}}),
         (bed.node, "StartJoin", {"gtrid": gtrid, "join_id": "1"}),
         (bed.node, "FinishJoin", {"gtrid": gtrid, "join_id": "1", "failure": {"message": "no"}}),
+        (bed.node, "AwaitJoin", {"gtrid": gtrid}),
+        (bed.node, "AddBranch", {"gtrid": gtrid, "open_id": "1",
+                                 "branch": {"resource": "bank_pg", "app_held": {}}}),
         (bed.node, "Rollback", {"gtrid": gtrid})]
     for token in ("", "0" * 32, begun.token[:-1], bed.begin("rival").token):
         for server, call, fields in calls:
@@ -157,6 +160,9 @@ class Ownership(unittest.TestCase):
         begun = bed.begin("shop")
         with denied('write = ["bank_pg"]'):
             bed.open("billing", begun, "bank_pg")
+        with denied('write = ["bank_pg"]'):
+            bed.node.call("billing", "AddBranch", gtrid=begun.gtrid, token=begun.token, open_id="1",
+                          branch={"resource": "bank_pg", "app_held": {}})
         for text in (str(bed.node.call("root", "Get", gtrid=begun.gtrid)),
                      bed.node.http("root").fetch("/console/now")[1],
                      *(server.log.read_text() for server in bed.servers)):

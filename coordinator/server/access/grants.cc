@@ -29,6 +29,12 @@ Status CheckGrants(const access::Permit& permit, CommitCall& call) {
   return Ok();
 }
 
+Status CheckGrants(const access::Permit& permit, FinishJoinCall& call) {
+  std::erase_if(call.tickets,
+                [&](const Ticket& one) { return !permit.MayWrite(one.gid.bqual.resource); });
+  return Ok();
+}
+
 Status CheckAgent(const access::Permit& permit, const AgentHello& hello) {
   if (Status role = permit.CheckRole(); !role.ok()) return role;
   if (Status id = permit.CheckAgentId(hello.agent_id); !id.ok()) return id;

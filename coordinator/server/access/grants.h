@@ -2,6 +2,7 @@
 // Ownership and the patterns of Ask depend on the driver's state, and are checked there.
 #pragma once
 
+#include "coordinator/server/joins/messages.h"
 #include "coordinator/server/locks/messages.h"
 #include "coordinator/server/transactions/messages.h"
 
@@ -11,6 +12,11 @@ namespace assent::coordinator {
 Status CheckGrants(const access::Permit& permit, BeginCall& call);
 Status CheckGrants(const access::Permit& permit, CommitCall& call);
 
+Status CheckGrants(const access::Permit& permit, FinishJoinCall& call);
+
+inline Status CheckGrants(const access::Permit& permit, AddBranchCall& call) {
+  return permit.CheckWrite(call.branch.resource);
+}
 inline Status CheckGrants(const access::Permit& permit, AcquireLockCall& call) {
   return permit.CheckLock(call.name);
 }

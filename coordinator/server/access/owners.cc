@@ -145,8 +145,20 @@ bool Owners::Admits(StartJoinCall& call) {
   return Passes(call, CheckParticipant(call.permit, call.gtrid, call.token));
 }
 
-bool Owners::Admits(FinishJoinCall& call) {
+template <typename Call>
+bool Owners::AdmitsJoiner(Call& call) {
   RedactIfForgotten(call);
+  if (!Passes(call, CheckParticipant(call.permit, call.gtrid, call.token))) return false;
+  std::erase_if(call.released,
+                [&](const Gid& gid) { return !call.permit.MayWrite(gid.bqual.resource); });
+  return true;
+}
+
+bool Owners::Admits(FinishJoinCall& call) { return AdmitsJoiner(call); }
+
+bool Owners::Admits(AwaitJoinCall& call) { return AdmitsJoiner(call); }
+
+bool Owners::Admits(AddBranchCall& call) {
   return Passes(call, CheckParticipant(call.permit, call.gtrid, call.token));
 }
 

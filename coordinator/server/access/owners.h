@@ -36,6 +36,8 @@ class Owners {
   bool Admits(GetCall& call);
   bool Admits(StartJoinCall& call);
   bool Admits(FinishJoinCall& call);
+  bool Admits(AwaitJoinCall& call);
+  bool Admits(AddBranchCall& call);
   bool Admits(AcquireLockCall& call);
 
   link::OwnerAnswer Answer(const link::OwnerQuestion& question);
@@ -56,6 +58,8 @@ class Owners {
   // Only the owner can speak for its session. If the owner is not known, the token has to do.
   template <typename Call>
   void DropForeignClaim(Call& call);
+  template <typename Call>
+  bool AdmitsJoiner(Call& call);
   void DropForeign(const access::Permit& permit, std::vector<Gid>* gids);
   // Removes the application's text from the reply if the owner is no longer known.
   template <typename Call>

@@ -36,6 +36,10 @@ void Conversation::Read(const v1::ClientCall& call) {
       return Read(call.id(), call.start_join(), &v1::ClientAnswer::mutable_start_join);
     case v1::ClientCall::kFinishJoin:
       return Read(call.id(), call.finish_join(), &v1::ClientAnswer::mutable_finish_join);
+    case v1::ClientCall::kAwaitJoin:
+      return Read(call.id(), call.await_join(), &v1::ClientAnswer::mutable_await_join);
+    case v1::ClientCall::kAddBranch:
+      return Read(call.id(), call.add_branch(), &v1::ClientAnswer::mutable_add_branch);
     case v1::ClientCall::kAcquireLock:
       return Read(call.id(), call.acquire_lock(), &v1::ClientAnswer::mutable_acquire_lock);
     case v1::ClientCall::kReleaseLock:

@@ -159,7 +159,8 @@ void GrpcServices::Register(grpc::ServerBuilder& builder, rpc::CheckedServices& 
   using Tx = v1::TransactionService::Stub;
   const auto transactions = std::make_shared<Methods<v1::TransactionService>>(entry_);
   transactions->AddUnary(&Tx::Begin, &Tx::Commit, &Tx::Rollback, &Tx::StartJoin, &Tx::FinishJoin,
-                         &Tx::Get, &Tx::ReportFinished, &Tx::List, &Tx::ListPast);
+                         &Tx::AwaitJoin, &Tx::AddBranch, &Tx::Get, &Tx::ReportFinished, &Tx::List,
+                         &Tx::ListPast);
   transactions->AddStream<v1::AttendRequest, v1::AttendReply>(
       [this](GrpcContext&, const Admitted<ClientCame>& admitted) {
         return AttendStream::Start(entry_.drivers(), admitted.driver, admitted.call.client);

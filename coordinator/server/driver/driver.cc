@@ -5,6 +5,7 @@
 #include "base/failpoint.h"
 #include "base/log/log.h"
 #include "base/mutant.h"
+#include "coordinator/server/transactions/client_branches.h"
 
 namespace assent::coordinator {
 namespace {
@@ -20,8 +21,8 @@ bool IsOneOf(const DriverEvent& event) {
 // Counts the calls that a client repeats at the leader; see cluster/reach_watch.h.
 void CountClientCall(const DriverEvent& event, DriverMetrics& metrics) {
   if (!IsOneOf<BeginCall, BatchCall, CommitCall, RollbackCall, StartJoinCall, FinishJoinCall,
-               AcquireLockCall, ReleaseLockCall, RenewLeaseCall, CheckLockCall, WatchLockCall>(
-          event))
+               AwaitJoinCall, AddBranchCall, AcquireLockCall, ReleaseLockCall, RenewLeaseCall,
+               CheckLockCall, WatchLockCall>(event))
     return;
   metrics.client_calls.Add();
   // A follower may answer these two from its own log.
@@ -100,6 +101,7 @@ void Driver::HandleEach(std::vector<DriverEvent>& events) {
   locks_.GoOn();
   share_.GoOn();
   catalog_.GoOn();
+  outcome_waits_.GoOn();
   node_.agents().Flush();
   PublishGauges();
 }
@@ -128,6 +130,7 @@ void Driver::ShutDown() {
   guards_.GiveUpAll();
   live_.Destroy(stopping);
   joins_.LeadLost(stopping);
+  outcome_waits_.RefuseAll(stopping);
   batches_.LeadLost(stopping);
   clients_.Dismiss(stopping);
   locks_.LeadLost(stopping);
@@ -205,6 +208,7 @@ void Driver::CommitLive(CommitCall& call) {
   if (batches_.Runs(call.gtrid)) return call.reply(CommitAnswer{.outcome = Outcome::kUnknown});
   live_.CommitCame(call.gtrid);
   if (joins_.Holds(call) || barrier_.Holds(call)) return;
+  if (call.local_commit != LocalCommit::kWanted) joins_.AddTickets(call);
   votes_.Filter(call.tickets);
   if (call.local_commit != LocalCommit::kWanted) {
     // Only once: a repeated Commit has already begun one.
@@ -232,9 +236,25 @@ void Driver::BeginNext(CommitCall& call) {
   };
 }
 
-void Driver::Decided(const Gtrid& gtrid, bool end_follows) {
+void Driver::Decided(const Gtrid& gtrid, bool end_follows, bool committed) {
   locks_.TransactionOver(gtrid, end_follows);
-  joins_.TransactionDecided(gtrid);
+  joins_.TransactionDecided(gtrid, committed && !end_follows);
+  outcome_waits_.TransactionDecided(gtrid);
+}
+
+void Driver::On(FinishJoinCall& call) {
+  votes_.ReadStamps(call.tickets);
+  outcome_waits_.Release(call.released);
+  joins_.Finish(call);
+}
+
+void Driver::On(AddBranchCall& call) {
+  if (auto refusal = joins_.WhyNoBranch(call)) return call.reply(*std::move(refusal));
+  if (live_.IsolationOf(call.gtrid) == GlobalIsolation::kSerializable &&
+      AwaitsGuard({.branches = {call.branch}, .isolation = GlobalIsolation::kSerializable}, call)) {
+    return;
+  }
+  call.reply(AddBranch(node_, live_, call));
 }
 
 void Driver::On(RollbackCall& call) {

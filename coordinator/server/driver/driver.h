@@ -27,6 +27,7 @@
 #include "coordinator/server/isolation/order_guards.h"
 #include "coordinator/server/isolation/snapshots.h"
 #include "coordinator/server/joins/joins.h"
+#include "coordinator/server/joins/outcome_waits.h"
 #include "coordinator/server/locks/deadlock_breaker.h"
 #include "coordinator/server/locks/locks.h"
 #include "coordinator/server/one_phase/one_phase_commits.h"
@@ -133,7 +134,9 @@ class Driver final : public txlog::Listener {
   void On(ClientWent& event) { clients_.Take(event); }
   void On(RollbackCall& call);
   void On(StartJoinCall& call) { joins_.Start(call); }
-  void On(FinishJoinCall& call) { joins_.Finish(call); }
+  void On(FinishJoinCall& call);
+  void On(AwaitJoinCall& call) { outcome_waits_.Await(call); }
+  void On(AddBranchCall& call);
   void On(BatchCall& call);
   // Takes the call if a resource has no commit order guard yet.
   template <typename Call>
@@ -142,7 +145,7 @@ class Driver final : public txlog::Listener {
   void On(ListCall& call) { views_.Show(call); }
   void On(PastCall& call) { views_.Show(call); }
   void On(StatusCall& call);
-  void Decided(const Gtrid& gtrid, bool end_follows);
+  void Decided(const Gtrid& gtrid, bool end_follows, bool committed);
   void NoteReports(const std::vector<Gid>& gids);
 
   // Named locks.
@@ -236,6 +239,7 @@ class Driver final : public txlog::Listener {
   VoteChecks votes_{node_, live_, histories_};
   AttendingClients clients_{node_, live_};
   Joins joins_{node_, live_, recorded_, clients_, [this](CommitCall& call) { On(call); }};
+  OutcomeWaits outcome_waits_{node_, live_, finishing_, recorded_};
   Locks locks_{node_, live_};
   DeadlockBreaker deadlocks_{node_, live_, locks_};
   Membership membership_{node_, audit_, handover_};

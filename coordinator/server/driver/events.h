@@ -51,7 +51,7 @@ struct PostedTask {
 using DriverEvent = std::variant<
     // transactions, joins, batches
     BeginCall, CommitCall, ReportCall, RollbackCall, GetCall, ListCall, PastCall, ClientCame,
-    ClientWent, StartJoinCall, FinishJoinCall, BatchCall,
+    ClientWent, StartJoinCall, FinishJoinCall, AwaitJoinCall, AddBranchCall, BatchCall,
     // locks
     AcquireLockCall, ReleaseLockCall, RenewLeaseCall, CheckLockCall, WatchLockCall, ListLocksCall,
     LockCallerGone,

@@ -5,6 +5,7 @@
 
 #include "base/log/log.h"
 #include "base/mutant.h"
+#include "coordinator/server/transactions/admission.h"
 
 namespace assent::coordinator {
 namespace {
@@ -68,9 +69,40 @@ void Joins::Finish(FinishJoinCall& call) {
       return call.reply(Refusal{NotFound("transaction " + ToString(call.gtrid) + " has no join '" +
                                          call.join_id + "': pass the join_id of StartJoin")});
     }
+    KeepTickets(call, joined);
     Schedule(call.gtrid, joined);
   }
   call.reply(OutcomeOf(call.gtrid));
+}
+
+// A vote for another branch could commit work that is not complete.
+void Joins::KeepTickets(FinishJoinCall& call, Joined& joined) {
+  const CommitProtocol& core = *live_.all().at(call.gtrid).core;
+  for (Ticket& ticket : call.tickets) {
+    const CommitProtocol::Branch* branch = core.Newest(ticket.gid);
+    if (branch == nullptr || !branch->app_held) continue;
+    if (branch->app_held->join != call.join_id && !MutantOn(Mutant::kJoinTicketOfOther)) continue;
+    joined.tickets.try_emplace(branch->gid, std::move(ticket));
+  }
+}
+
+void Joins::AddTickets(CommitCall& call) const {
+  const auto it = all_.find(call.gtrid);
+  if (it == all_.end()) return;
+  for (const auto& [gid, ticket] : it->second.tickets) call.tickets.push_back(ticket);
+}
+
+std::optional<Refusal> Joins::WhyNoBranch(const AddBranchCall& call) const {
+  if (!live_.contains(call.gtrid)) return recorded_.WhyNoWork(call.gtrid);
+  if (!live_.IsActive(call.gtrid)) return RefusalOf(RegistrationRefusal::kNotActive, call.gtrid);
+  const auto it = all_.find(call.gtrid);
+  if (call.join_id.empty() || (it != all_.end() && it->second.table.IsUnfinished(call.join_id))) {
+    return std::nullopt;
+  }
+  return Refusal{
+      FailedPrecondition("transaction " + ToString(call.gtrid) + " has no unfinished join '" +
+                         call.join_id + "': add the branch between StartJoin and FinishJoin"),
+      Reason::kNotActive};
 }
 
 bool Joins::Holds(CommitCall& call) {
@@ -124,9 +156,10 @@ void Joins::TimerFired(const Gtrid& gtrid) {
 }
 
 // The held calls are released by the timer, since the transaction is still being removed.
-void Joins::TransactionDecided(const Gtrid& gtrid) {
+void Joins::TransactionDecided(const Gtrid& gtrid, bool committed_without_record) {
   const auto it = all_.find(gtrid);
   if (it == all_.end()) return;
+  if (committed_without_record) node_.RememberCommit(gtrid);
   if (it->second.held.empty()) {
     all_.erase(it);
   } else {

@@ -36,14 +36,20 @@ class Joins {
   // Returns true if it has taken the call, because a join is unfinished.
   bool Holds(CommitCall& call);
 
+  // Appends the votes that the transaction's joins have given.
+  void AddTickets(CommitCall& call) const;
+  // nullopt if the transaction, and the join that the call names, accept a branch.
+  std::optional<Refusal> WhyNoBranch(const AddBranchCall& call) const;
+
   void TimerFired(const Gtrid& gtrid);
-  void TransactionDecided(const Gtrid& gtrid);
+  void TransactionDecided(const Gtrid& gtrid, bool committed_without_record);
   // Forgets all joins, and refuses the held calls.
   void LeadLost(const Refusal& why);
 
  private:
   struct Joined {
     JoinTable table;
+    std::map<Gid, Ticket> tickets;
     std::vector<CommitCall> held;
     std::optional<MonotonicTime> held_since;  // Of the first Commit: retries don't extend the wait.
     std::optional<TimerQueue::Id> timer;
@@ -51,6 +57,7 @@ class Joins {
 
   // The outcome so far, or why this node can't tell.
   Answer<FinishJoinAnswer> OutcomeOf(const Gtrid& gtrid);
+  void KeepTickets(FinishJoinCall& call, Joined& joined);
   Refusal NotActive(const Gtrid& gtrid);
   // Sets the timer to the time at which the held calls are released.
   void Schedule(const Gtrid& gtrid, Joined& joined);

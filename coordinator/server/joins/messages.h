@@ -1,11 +1,13 @@
-// StartJoin and FinishJoin as plain values for the driver (transaction_service.proto).
+// StartJoin, FinishJoin and AwaitJoin as plain values for the driver (transaction_service.proto).
 #pragma once
 
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "coordinator/core/join_table.h"
 #include "coordinator/server/state/replies.h"
+#include "coordinator/server/transactions/messages.h"
 
 namespace assent::coordinator {
 
@@ -33,6 +35,23 @@ struct FinishJoinCall {
   std::optional<BranchFailure> failure{};
   std::string resource{};  // Where it failed, if known.
   Reply<FinishJoinAnswer> reply{};
+  std::string token{};
+  access::Permit permit{};
+  std::vector<Ticket> tickets{};
+  std::vector<Gid> released{};
+};
+
+struct AwaitJoinAnswer {
+  Outcome outcome = Outcome::kUnknown;
+  std::optional<AbortReason> abort{};
+  bool heuristic = false;
+  std::vector<PendingBranch> held{};
+};
+struct AwaitJoinCall {
+  Gtrid gtrid;
+  Duration timeout{};
+  std::vector<Gid> released{};
+  Reply<AwaitJoinAnswer> reply{};
   std::string token{};
   access::Permit permit{};
 };

@@ -139,6 +139,20 @@ std::optional<AppHeld> Node::AppHeldOf(const std::optional<AppHeldNews>& news) c
                  news->local_name};
 }
 
+void Node::RememberCommit(const Gtrid& gtrid) {
+  constexpr size_t kRememberedMax = 100'000;
+  remembered_commits_.insert(PositionOf(gtrid));
+  if (remembered_commits_.size() > kRememberedMax)
+    remembered_commits_.erase(remembered_commits_.begin());
+}
+
+ClientAnswer Node::RecordedOutcome(const Gtrid& gtrid) const {
+  const ClientAnswer answer = AnswerClient(gtrid, View(), Live::kNone, table());
+  const bool remembered =
+      answer == ClientAnswer::kAborted && remembered_commits_.contains(PositionOf(gtrid));
+  return remembered ? ClientAnswer::kCommitted : answer;
+}
+
 // The client retries immediately at the leader, if that is known.
 Refusal Node::NotLeader(Status why, uint32_t retry_delay_ms) const {
   Refusal refusal{std::move(why), Reason::kNotLeader, retry_delay_ms};

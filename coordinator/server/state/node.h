@@ -5,6 +5,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -76,6 +77,10 @@ class Node {
   const AgentRegistry& agents() const { return agents_; }
   AbortMemory& aborts() { return aborts_; }
   const AbortMemory& aborts() const { return aborts_; }
+  // For a commit without a record whose outcome a called service may still ask for.
+  void RememberCommit(const Gtrid& gtrid);
+  // As AnswerClient for a transaction that is not live, but with the remembered commits.
+  ClientAnswer RecordedOutcome(const Gtrid& gtrid) const;
   // Outcomes of one-phase gtrids that the log does not have yet.
   OnePhaseEnds& unlogged() { return unlogged_; }
   PastTransactions& past() { return past_; }
@@ -167,6 +172,7 @@ class Node {
   TimerQueue timers_;
   AgentRegistry agents_{limits_};
   AbortMemory aborts_{limits_.remembered_aborts_max};
+  std::set<Position> remembered_commits_;
   PastTransactions past_;
   OnePhaseEnds unlogged_;
   uint64_t next_seq_ = 0;

@@ -31,23 +31,27 @@ Refusal WhyUnserved(const Node& node, const std::string& resource) {
           Reason::kLimit, kFullRetryMs};
 }
 
-std::optional<Refusal> WhyNotBranch(Node& node, const BranchAsked& asked) {
-  const ServedResource* known = node.agents().Known(asked.resource);
-  if (known == nullptr) return WhyUnserved(node, asked.resource);
-  if (auto refusal =
-          WhyNotNewBranch(node, asked.resource, node.agents().OnlyOneServing(asked.resource))) {
-    return refusal;
+std::string WhyRefused(RegistrationRefusal why, const Gtrid& gtrid) {
+  switch (why) {
+    case RegistrationRefusal::kNotActive:
+      return "transaction " + ToString(gtrid) +
+             " accepts no more branches: Commit or Rollback has arrived";
+    case RegistrationRefusal::kTooManyBranches:
+      return "transaction " + ToString(gtrid) + " has " + std::to_string(kBranchesMax) +
+             " branches, which is the maximum";
+    case RegistrationRefusal::kTooManyAttempts:
+      return "a branch of transaction " + ToString(gtrid) + " has had " +
+             std::to_string(kAttemptsMax) + " attempts, which is the maximum";
+    case RegistrationRefusal::kUnknownBranch:
+      return "transaction " + ToString(gtrid) +
+             " has issued no such gid for this resource: `again` must be the gid of the previous "
+             "attempt, and not that of a held join";
+    case RegistrationRefusal::kAppHeld:
+      return "transaction " + ToString(gtrid) +
+             " is a three-phase commit, which does not support app-held branches: open the branch "
+             "at its agent, or begin with two-phase commit";
   }
-  // If a setting ties branches to sessions, the agent checks it.
-  const adapters::Kind* kind = adapters::FindKind(known->kind);
-  if (asked.app_held && asked.app_held->connection_id.empty() && kind != nullptr &&
-      kind->always_ties_prepared) {
-    return Refusal{
-        InvalidArgument("resource " + asked.resource + ": app_held needs connection_id, since " +
-                        std::string(kind->product) + " ties a prepared branch to its session: " +
-                        std::string(kind->session_id_sql) + " returns it")};
-  }
-  return std::nullopt;
+  return "";
 }
 
 // Additional requirements for a branch of a three-phase commit.
@@ -101,6 +105,34 @@ std::optional<Refusal> WhyNotOneMore(const Limits& limits, const LiveLoad& live,
 }
 
 }  // namespace
+
+std::optional<Refusal> WhyNotBranch(Node& node, const BranchAsked& asked) {
+  const ServedResource* known = node.agents().Known(asked.resource);
+  if (known == nullptr) return WhyUnserved(node, asked.resource);
+  if (auto refusal =
+          WhyNotNewBranch(node, asked.resource, node.agents().OnlyOneServing(asked.resource))) {
+    return refusal;
+  }
+  // If a setting ties branches to sessions, the agent checks it.
+  const adapters::Kind* kind = adapters::FindKind(known->kind);
+  if (asked.app_held && asked.app_held->connection_id.empty() && kind != nullptr &&
+      kind->always_ties_prepared) {
+    return Refusal{
+        InvalidArgument("resource " + asked.resource + ": app_held needs connection_id, since " +
+                        std::string(kind->product) + " ties a prepared branch to its session: " +
+                        std::string(kind->session_id_sql) + " returns it")};
+  }
+  return std::nullopt;
+}
+
+Refusal RefusalOf(RegistrationRefusal why, const Gtrid& gtrid) {
+  std::string message = WhyRefused(why, gtrid);
+  if (why == RegistrationRefusal::kTooManyBranches ||
+      why == RegistrationRefusal::kTooManyAttempts) {
+    return {ResourceExhausted(std::move(message)), Reason::kLimit};
+  }
+  return {FailedPrecondition(std::move(message)), Reason::kNotActive};
+}
 
 // Reported as a limit, so that clients wait and retry.
 std::optional<Refusal> WhyNotNewBranch(const Node& node, const std::string& resource,

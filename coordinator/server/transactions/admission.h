@@ -19,11 +19,15 @@ struct LiveLoad {
 
 // nullopt if the transaction may begin.
 std::optional<Refusal> WhyNotBegin(Node& node, const LiveLoad& live, const BeginCall& call);
+// The same for a branch that a client registers at the coordinator.
+std::optional<Refusal> WhyNotBranch(Node& node, const BranchAsked& asked);
 // The same for a new branch at this agent; null if the agent is not chosen yet.
 std::optional<Refusal> WhyNotNewBranch(const Node& node, const std::string& resource,
                                        const AgentRegistry::Link* link);
 // The same for a branch of a three-phase commit that this agent holds.
 std::optional<Refusal> WhyNotVoter(const AgentRegistry::Link& link, const std::string& resource);
+
+Refusal RefusalOf(RegistrationRefusal why, const Gtrid& gtrid);
 
 // Refuses a promoted branch that could not be recovered or isolated (docs/internals/promotion.md).
 std::optional<Refusal> WhyNotPromoted(const Node& node, const std::string& resource,

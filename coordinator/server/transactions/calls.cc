@@ -98,6 +98,27 @@ void FillWhole(const TransactionView& from, v1::Transaction* to) {
   if (to->has_timing()) FillMoments(from, to->mutable_timing());
 }
 
+// `terms` has those of the transaction.
+void FillBranch(const BegunBranch& from, adapters::BranchTerms terms, v1::RegisteredBranch* to) {
+  to->set_resource(from.resource);
+  to->set_kind(from.kind);
+  if (!from.gid) return;
+  to->set_gid(ToString(*from.gid));
+  if (!from.app_held) return to->set_agent_incarnation(from.holder);
+  const adapters::Kind* kind = adapters::FindKind(from.kind);
+  if (kind == nullptr) return;
+  const SessionMark& mark = from.mark;
+  if (!mark.text.empty() && !mark.connection_id.empty()) {
+    terms.mark = {mark.text, mark.connection_id};
+  }
+  terms.tells = mark.tells;
+  terms.plans = mark.plans;
+  terms.agent_user = from.served.user;
+  terms.identity = from.served.identity;
+  if (from.local_name) terms.promotion = {*from.local_name, from.served.names_database};
+  link::Fill(adapters::StatementsFor(*kind, *from.gid, terms), to->mutable_statements());
+}
+
 }  // namespace
 
 void Fill(const BeginAnswer& from, v1::BeginReply* to) {
@@ -108,32 +129,19 @@ void Fill(const BeginAnswer& from, v1::BeginReply* to) {
   to->set_isolation(static_cast<v1::TransactionIsolation>(from.isolation));
   if (from.committed_before) to->set_outcome(v1::OUTCOME_COMMITTED);
 
-  for (const BegunBranch& branch : from.branches) {
-    v1::RegisteredBranch* one = to->add_branches();
-    one->set_resource(branch.resource);
-    one->set_kind(branch.kind);
-    if (!branch.gid) continue;
-    one->set_gid(ToString(*branch.gid));
-    if (!branch.app_held) {
-      one->set_agent_incarnation(branch.holder);
-      continue;
-    }
-    if (const adapters::Kind* kind = adapters::FindKind(branch.kind)) {
-      const SessionMark& mark = branch.mark;
-      adapters::BranchTerms terms{.remaining = from.remaining,
-                                  .serializable = from.isolation == GlobalIsolation::kSerializable,
-                                  .one_phase = from.one_phase,
-                                  .tells = mark.tells,
-                                  .plans = mark.plans,
-                                  .agent_user = branch.served.user,
-                                  .identity = branch.served.identity};
-      if (!mark.text.empty() && !mark.connection_id.empty()) {
-        terms.mark = {mark.text, mark.connection_id};
-      }
-      if (branch.local_name) terms.promotion = {*branch.local_name, branch.served.names_database};
-      link::Fill(adapters::StatementsFor(*kind, *branch.gid, terms), one->mutable_statements());
-    }
-  }
+  const adapters::BranchTerms terms{
+      .remaining = from.remaining,
+      .serializable = from.isolation == GlobalIsolation::kSerializable,
+      .one_phase = from.one_phase};
+  for (const BegunBranch& branch : from.branches) FillBranch(branch, terms, to->add_branches());
+}
+
+void Fill(const AddBranchAnswer& from, v1::AddBranchReply* to) {
+  to->set_remaining_ms(Milliseconds(from.remaining));
+  FillBranch(from.branch,
+             {.remaining = from.remaining,
+              .serializable = from.isolation == GlobalIsolation::kSerializable},
+             to->mutable_branch());
 }
 
 void Fill(const CommitAnswer& from, v1::CommitReply* to) {
@@ -150,7 +158,7 @@ void Fill(const CommitAnswer& from, v1::CommitReply* to) {
     one->set_resource(branch.gid.bqual.resource);
     one->set_reason(branch.reason);
     one->set_yours(branch.yours);
-    one->set_later_evidence(branch.later_evidence);
+    if (branch.yours) one->set_later_evidence(branch.later_evidence);
   }
 }
 
@@ -183,29 +191,55 @@ bool InMark(char c) {
   return c == '-' || (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');
 }
 
+Result<BranchAsked> ReadBranch(const v1::BranchRequest& one) {
+  BranchAsked asked{.resource = one.resource()};
+  if (!one.has_app_held()) return asked;
+  Result<AppHeldNews> news = link::FromProto(one.app_held());
+  if (!news.ok()) {
+    return InvalidArgument("branch on resource '" + one.resource() +
+                           "': " + news.status().message());
+  }
+  asked.app_held = std::move(*news);
+  const std::string& mark = one.app_held().mark();
+  if (mark.size() > kMarkBytesMax || !std::all_of(mark.begin(), mark.end(), InMark)) {
+    return InvalidArgument("branch on resource '" + one.resource() + "': app_held.mark '" +
+                           mark.substr(0, kMarkBytesMax) + "' must be at most " +
+                           std::to_string(kMarkBytesMax) + " letters, digits and '-'");
+  }
+  asked.mark = {mark, one.app_held().connection_id(), one.app_held().tells(),
+                one.app_held().plans()};
+  return asked;
+}
+
 Result<std::vector<BranchAsked>> ReadBranches(
     const google::protobuf::RepeatedPtrField<v1::BranchRequest>& branches) {
   std::vector<BranchAsked> asked;
   for (const v1::BranchRequest& one : branches) {
-    asked.push_back({.resource = one.resource()});
-    if (!one.has_app_held()) continue;
-    Result<AppHeldNews> news = link::FromProto(one.app_held());
-    if (!news.ok()) {
-      return InvalidArgument("branch on resource '" + one.resource() +
-                             "': " + news.status().message());
-    }
-    asked.back().app_held = std::move(*news);
-    const std::string& mark = one.app_held().mark();
-    if (mark.size() > kMarkBytesMax || !std::all_of(mark.begin(), mark.end(), InMark)) {
-      return InvalidArgument("branch on resource '" + one.resource() + "': app_held.mark '" +
-                             mark.substr(0, kMarkBytesMax) + "' must be at most " +
-                             std::to_string(kMarkBytesMax) + " letters, digits and '-'");
-    }
-    asked.back().mark = {mark, one.app_held().connection_id(), one.app_held().tells(),
-                         one.app_held().plans()};
+    Result<BranchAsked> branch = ReadBranch(one);
+    if (!branch.ok()) return branch.status();
+    asked.push_back(*std::move(branch));
   }
   return asked;
 }
+
+// The gids of a field `finished` or `gids`.
+Result<std::vector<Gid>> ReadGids(const std::string& field,
+                                  const google::protobuf::RepeatedPtrField<std::string>& gids) {
+  if (gids.size() > kFinishedMax) {
+    return InvalidArgument(field + " has " + std::to_string(gids.size()) + " gids, at most " +
+                           std::to_string(kFinishedMax) +
+                           " are allowed at once: send the others with another call");
+  }
+  std::vector<Gid> read;
+  for (const std::string& text : gids) {
+    Result<Gid> gid = ParseGid(text);
+    if (!gid.ok()) return InvalidArgument(field + ": " + gid.status().message());
+    read.push_back(std::move(*gid));
+  }
+  return read;
+}
+
+}  // namespace
 
 Result<std::vector<Ticket>> ReadTickets(
     const google::protobuf::RepeatedPtrField<v1::Ticket>& tickets) {
@@ -232,24 +266,41 @@ Result<std::vector<Ticket>> ReadTickets(
   return read;
 }
 
-// The gids of a field `finished` or `gids`.
-Result<std::vector<Gid>> ReadGids(const std::string& field,
-                                  const google::protobuf::RepeatedPtrField<std::string>& gids) {
-  if (gids.size() > kFinishedMax) {
-    return InvalidArgument(field + " has " + std::to_string(gids.size()) + " gids, at most " +
-                           std::to_string(kFinishedMax) +
-                           " are allowed at once: send the others with another call");
-  }
-  std::vector<Gid> read;
-  for (const std::string& text : gids) {
-    Result<Gid> gid = ParseGid(text);
-    if (!gid.ok()) return InvalidArgument(field + ": " + gid.status().message());
-    read.push_back(std::move(*gid));
+Result<std::vector<Gid>> ReadGidsOf(const Gtrid& gtrid, const std::string& field,
+                                    const google::protobuf::RepeatedPtrField<std::string>& gids) {
+  Result<std::vector<Gid>> read = ReadGids(field, gids);
+  if (!read.ok()) return read;
+  for (const Gid& gid : *read) {
+    if (gid.gtrid == gtrid) continue;
+    return InvalidArgument(field + ": " + ToString(gid) + " is no branch of " + ToString(gtrid) +
+                           ": send it with its own gtrid");
   }
   return read;
 }
 
-}  // namespace
+Result<AddBranchCall> FromProto(const v1::AddBranchRequest& request) {
+  Result<Gtrid> gtrid = ParseGtrid(request.gtrid());
+  if (!gtrid.ok()) return gtrid.status();
+  if (request.open_id().empty()) {
+    return InvalidArgument("open_id is empty: pass a unique value, such as a UUID");
+  }
+  for (const Status& status : {CheckLength("open_id", request.open_id(), kCallIdBytesMax),
+                               CheckLength("join_id", request.join_id(), kCallIdBytesMax)}) {
+    if (!status.ok()) return status;
+  }
+  if (!request.branch().has_app_held()) {
+    return InvalidArgument(
+        "branch.app_held is missing: describe the session that prepares the branch, or call Open "
+        "at the agent");
+  }
+  Result<BranchAsked> branch = ReadBranch(request.branch());
+  if (!branch.ok()) return branch.status();
+  return AddBranchCall{.gtrid = *std::move(gtrid),
+                       .branch = *std::move(branch),
+                       .open_id = request.open_id(),
+                       .join_id = request.join_id(),
+                       .token = request.token()};
+}
 
 Result<BeginCall> FromProto(const v1::BeginRequest& request) {
   Status key = CheckLength("client_key", request.client_key(), kClientKeyBytesMax);
@@ -334,13 +385,8 @@ Result<RollbackCall> FromProto(const v1::RollbackRequest& request) {
 Result<GetCall> FromProto(const v1::GetRequest& request) {
   Result<Gtrid> gtrid = ParseGtrid(request.gtrid());
   if (!gtrid.ok()) return gtrid.status();
-  Result<std::vector<Gid>> missing = ReadGids("missing", request.missing());
+  Result<std::vector<Gid>> missing = ReadGidsOf(*gtrid, "missing", request.missing());
   if (!missing.ok()) return missing.status();
-  for (const Gid& gid : *missing) {
-    if (gid.gtrid == *gtrid) continue;
-    return InvalidArgument("missing: " + ToString(gid) + " is no branch of " + request.gtrid() +
-                           ": send it with its own gtrid");
-  }
   return GetCall{.gtrid = std::move(*gtrid), .missing = std::move(*missing)};
 }
 

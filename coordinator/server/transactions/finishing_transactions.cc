@@ -197,7 +197,7 @@ void FinishingTransactions::Perform(Transaction& transaction, const AwaitApplica
   transaction.grace_timer =
       node_.timers().Add(node_.now() + node_.limits().finish_grace,
                          [this, gtrid = transaction.core.decision().gtrid] { EndGrace(gtrid); });
-  AnswerWaiters(transaction);
+  if (transaction.core.AwaitsCaller()) AnswerWaiters(transaction);
 }
 
 void FinishingTransactions::Perform(Transaction& transaction, const ProposeHeuristic& action) {
@@ -325,7 +325,9 @@ CommitAnswer FinishingTransactions::AnswerOf(const Transaction& transaction) con
   for (const PhaseTwo::Branch& branch : transaction.core.branches()) {
     if (branch.phase != PhaseTwo::BranchPhase::kPending) continue;
     const Gid gid{transaction.core.decision().gtrid, branch.decided.bqual};
-    answer.pending.push_back({gid, WaitsFor(transaction, branch), branch.left_to_app});
+    answer.pending.push_back(
+        {gid, WaitsFor(transaction, branch), branch.left_to_app && !branch.IsOfJoin()});
+    answer.pending.back().held = branch.left_to_app && branch.IsOfJoin();
     if (branch.left_to_app && !VotedItself(transaction, gid.bqual)) {
       answer.pending.back().later_evidence =
           node_.LaterEvidenceOf(gid, branch.decided.evidence, branch.decided.stamp);
@@ -340,8 +342,8 @@ std::string FinishingTransactions::WaitsFor(const Transaction& transaction,
     const Duration left =
         transaction.grace_timer ? transaction.grace_timer->first - node_.now() : Duration{};
     const auto ms = std::chrono::duration_cast<std::chrono::milliseconds>(left).count();
-    return "left to the application, which commits and reports it, for " + std::to_string(ms) +
-           " ms more";
+    return std::string(branch.IsOfJoin() ? "left to a called service" : "left to the application") +
+           ", which commits and reports it, for " + std::to_string(ms) + " ms more";
   }
   const std::string& resource = branch.decided.bqual.resource;
   if (node_.agents().AgentsOf(resource) == 0) {
@@ -358,8 +360,7 @@ std::string FinishingTransactions::WaitsFor(const Transaction& transaction,
 void FinishingTransactions::Answer(CommitCall& call) {
   Transaction& transaction = *Mine(call.gtrid);
   if (!call.wait_for_applied || !transaction.core.commits() || transaction.core.Pending().empty() ||
-      transaction.core.AwaitsApplication() ||
-      transaction.waiters.size() >= node_.limits().waiters_max) {
+      transaction.core.AwaitsCaller() || transaction.waiters.size() >= node_.limits().waiters_max) {
     call.reply(AnswerOf(transaction));
     return;
   }
@@ -411,7 +412,8 @@ void FinishingTransactions::ResendDue(const Gtrid& gtrid) {
   if (!transaction->core.AwaitsAgents()) return;
   if (!std::exchange(transaction->recovering, true) && transaction->core.commits()) {
     CommitAnswer waits = AnswerOf(*transaction);
-    std::erase_if(waits.pending, [](const PendingBranch& branch) { return branch.yours; });
+    std::erase_if(waits.pending,
+                  [](const PendingBranch& branch) { return branch.yours || branch.held; });
     LogWarning("commit_pending", {{"gtrid", ToString(gtrid)},
                                   {"trace_id", TraceIdOf(transaction->trace)},
                                   {"branches", waits.pending.size()},

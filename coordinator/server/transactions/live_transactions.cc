@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "adapters/common/app_held.h"
 #include "adapters/common/promotion.h"
 #include "base/failpoint.h"
 #include "base/log/log.h"
@@ -12,6 +13,7 @@
 #include "coordinator/core/three_phase.h"
 #include "coordinator/core/two_phase.h"
 #include "coordinator/server/transactions/admission.h"
+#include "coordinator/server/transactions/client_branches.h"
 #include "coordinator/server/transactions/decision_report.h"
 #include "coordinator/server/transactions/log_time.h"
 #include "coordinator/server/transactions/transaction_views.h"
@@ -25,29 +27,6 @@ constexpr std::chrono::seconds kAhead{1};
 // The initial retry delay for voters that have not answered. Doubles each time.
 constexpr std::chrono::milliseconds kAskAgain{100};
 constexpr std::chrono::milliseconds kAskAgainMax{2'000};
-
-std::string WhyRefused(RegistrationRefusal why, const Gtrid& gtrid) {
-  switch (why) {
-    case RegistrationRefusal::kNotActive:
-      return "transaction " + ToString(gtrid) +
-             " accepts no more branches: Commit or Rollback has arrived";
-    case RegistrationRefusal::kTooManyBranches:
-      return "transaction " + ToString(gtrid) + " has " + std::to_string(kBranchesMax) +
-             " branches, which is the maximum";
-    case RegistrationRefusal::kTooManyAttempts:
-      return "a branch of transaction " + ToString(gtrid) + " has had " +
-             std::to_string(kAttemptsMax) + " attempts, which is the maximum";
-    case RegistrationRefusal::kUnknownBranch:
-      return "transaction " + ToString(gtrid) +
-             " has issued no such gid for this resource: `again` must be the gid of the previous "
-             "attempt";
-    case RegistrationRefusal::kAppHeld:
-      return "transaction " + ToString(gtrid) +
-             " is a three-phase commit, which does not support app-held branches: open the branch "
-             "at its agent, or begin with two-phase commit";
-  }
-  return "";
-}
 
 void HeldBy(const AgentRegistry::Link& link, BranchHolder& holder) {
   holder.agent_id = link.hello.agent_id;
@@ -118,7 +97,7 @@ void LiveTransactions::TakeBack(const Gtrid& gtrid) {
   node_.timers().Cancel(it->second.deadline_timer);
   all_.erase(it);
   one_phase_.Note(gtrid, /*committed=*/false);
-  hooks_.decided(gtrid, /*end_follows=*/false);
+  hooks_.decided(gtrid, /*end_follows=*/false, /*committed=*/false);
   node_.metrics().unused.Add();
 }
 
@@ -177,10 +156,7 @@ std::vector<BegunBranch> LiveTransactions::RegisterAtBegin(Transaction& live,
   coordinator::RegisterAtBegin event;
   std::vector<size_t> registered;  // Of `begun`, in the order of branch numbers.
   for (const BranchAsked& asked : call.branches) {
-    begun.push_back({.resource = asked.resource,
-                     .kind = node_.KindOf(asked.resource),
-                     .app_held = asked.app_held.has_value(),
-                     .mark = asked.mark});
+    begun.push_back(Describe(node_, asked));
     NewBranch branch{.resource = asked.resource, .app_held = node_.AppHeldOf(asked.app_held)};
     BranchHolder holder{.times = {.registered = node_.now()}};
     if (!branch.app_held) {
@@ -190,9 +166,6 @@ std::vector<BegunBranch> LiveTransactions::RegisterAtBegin(Transaction& live,
       HeldBy(*link, holder);
       branch.holder = link->hello.incarnation;
       begun.back().holder = link::HolderToken(branch.holder, call.isolation);
-    } else if (const ServedResource* served = node_.agents().AsServed(asked.resource)) {
-      begun.back().served = *served;
-      if (asked.app_held->promoted) begun.back().local_name = asked.app_held->local_name;
     }
     registered.push_back(begun.size() - 1);
     live.holders.push_back(std::move(holder));
@@ -331,14 +304,9 @@ void LiveTransactions::Perform(Transaction& live, const AcknowledgeRegistration&
 void LiveTransactions::Perform(Transaction& live, const RefuseRegistration& action, LinkId from) {
   AgentRegistry::Link* link = node_.agents().Find(from);
   if (link == nullptr) return;
-  const bool limit = action.why == RegistrationRefusal::kTooManyBranches ||
-                     action.why == RegistrationRefusal::kTooManyAttempts;
-  std::string message = WhyRefused(action.why, live.core->gtrid());
-  link->gathered.registered.push_back(
-      {.request = action.id.request,
-       .gid = std::nullopt,
-       .refusal = {.status = limit ? ResourceExhausted(message) : FailedPrecondition(message),
-                   .reason = limit ? Reason::kLimit : Reason::kNotActive}});
+  link->gathered.registered.push_back({.request = action.id.request,
+                                       .gid = std::nullopt,
+                                       .refusal = RefusalOf(action.why, live.core->gtrid())});
 }
 
 void LiveTransactions::Perform(Transaction& live, const SendPrepare& action, LinkId) {
@@ -375,6 +343,7 @@ void LiveTransactions::Perform(Transaction& live, const ProposeCommit& action, L
   Decision decision = action.decision;
   for (DecidedBranch& branch : decision.branches) {
     const std::optional<AppHeld>& held = live.core->branches()[branch.bqual.branch].app_held;
+    if (held && held->released) branch.evidence = adapters::WithoutAppCommit(branch.evidence);
     if (held && !held->local_name.empty())
       branch.evidence = adapters::WithLocalName(held->local_name, branch.evidence);
   }
@@ -439,10 +408,11 @@ void LiveTransactions::Perform(Transaction& live, const Settle& action, LinkId) 
     if (!action.read_only) {
       for (const CommitProtocol::Branch& branch : live.core->branches()) {
         if (branch.phase != CommitProtocol::BranchPhase::kYes) continue;
-        const bool yours = branch.app_held && branch.app_held->finisher == Finisher::kApp;
-        answer.pending.push_back(
-            {branch.gid, yours ? "left to the application" : "commit sent", yours});
-        if (yours) node_.agents().NoteAppFinished(branch.gid.bqual.resource);
+        const bool left = branch.app_held && branch.app_held->finisher == Finisher::kApp;
+        const bool yours = left && branch.app_held->join.empty();
+        const char* by = yours ? "left to the application" : "left to a called service";
+        answer.pending.push_back({branch.gid, left ? by : "commit sent", yours});
+        if (left) node_.agents().NoteAppFinished(branch.gid.bqual.resource);
         if (yours && !branch.voted_itself) {
           answer.pending.back().later_evidence =
               node_.LaterEvidenceOf(branch.gid, branch.evidence, branch.stamp);
@@ -475,7 +445,7 @@ void LiveTransactions::Bury(Map::iterator it) {
   if (!live.core->client_key().empty()) client_keys_.erase(live.core->client_key());
   const bool committed = live.core->phase() == CommitProtocol::Phase::kCommitted;
   const DecisionTable::Unfinished* entry = node_.table().Find(live.core->gtrid());
-  hooks_.decided(live.core->gtrid(), live.to_end || (committed && entry != nullptr));
+  hooks_.decided(live.core->gtrid(), live.to_end || (committed && entry != nullptr), committed);
   if (!committed && !live.to_end) return;
   if (entry == nullptr && !live.to_end) {
     // Not logged: it was read-only or one-phase (or a seeded bug announced it too early).

@@ -51,7 +51,7 @@ class LiveTransactions {
 
   struct Hooks {
     // `end_follows`: the transaction's branches have yet to end, and an END to be applied.
-    std::function<void(const Gtrid&, bool end_follows)> decided;
+    std::function<void(const Gtrid&, bool end_follows, bool committed)> decided;
     std::function<void(const Gtrid&)> app_held;  // An app-held branch was registered.
     std::function<void(const Gtrid&, const access::Permit&)> begun;
   };

@@ -71,6 +71,21 @@ struct BeginCall {
   GlobalIsolation isolation{};
 };
 
+struct AddBranchAnswer {
+  BegunBranch branch;
+  Duration remaining{};
+  GlobalIsolation isolation{};
+};
+struct AddBranchCall {
+  Gtrid gtrid;
+  BranchAsked branch;  // App-held.
+  std::string open_id;
+  std::string join_id{};
+  Reply<AddBranchAnswer> reply{};
+  std::string token{};
+  access::Permit permit{};
+};
+
 // The numbers of these two are those of assent.v1.LocalCommit and assent.v1.OnePhase.
 enum class LocalCommit : uint8_t { kUnspecified, kWanted, kSent, kNever };
 enum class OnePhaseAnswer : uint8_t { kNone, kGranted, kDeclined, kUnprovable };
@@ -80,6 +95,7 @@ struct PendingBranch {
   std::string reason;
   bool yours = false;            // Left to the application.
   std::string later_evidence{};  // As in assent.v1.PendingBranch.
+  bool held = false;             // Left to a called service.
 };
 struct CommitAnswer {
   Outcome outcome = Outcome::kUnknown;

@@ -43,7 +43,7 @@ bool RecordedTransactions::MayCommit(const std::string& agent_id, const Gid& gid
 
 void RecordedTransactions::Commit(CommitCall& call) {
   if (finishing_.Find(call.gtrid) != nullptr) return finishing_.Answer(call);
-  const ClientAnswer answer = AnswerClient(call.gtrid, node_.View(), Live::kNone, node_.table());
+  const ClientAnswer answer = node_.RecordedOutcome(call.gtrid);
   switch (answer) {
     case ClientAnswer::kCommitted:
       call.reply(CommitAnswer{.outcome = Outcome::kCommitted,
@@ -75,7 +75,7 @@ Answer<RollbackAnswer> RecordedTransactions::OutcomeOf(const Gtrid& gtrid) {
     const CommitAnswer answer = finishing_.AnswerOf(*finishing);
     return RollbackAnswer{.outcome = answer.outcome, .abort = answer.abort};
   }
-  const ClientAnswer answer = AnswerClient(gtrid, node_.View(), Live::kNone, node_.table());
+  const ClientAnswer answer = node_.RecordedOutcome(gtrid);
   switch (answer) {
     case ClientAnswer::kCommitted:
       return RollbackAnswer{.outcome = Outcome::kCommitted};
@@ -176,7 +176,7 @@ void RecordedTransactions::AnswerForgetters(const Refusal& why) {
 // ---- Agents -------------------------------------------------------------------------------------
 
 Refusal RecordedTransactions::WhyNoWork(const Gtrid& gtrid) const {
-  const ClientAnswer answer = AnswerClient(gtrid, node_.View(), Live::kNone, node_.table());
+  const ClientAnswer answer = node_.RecordedOutcome(gtrid);
   Refusal refusal;
   switch (answer) {
     case ClientAnswer::kRetry:

@@ -43,7 +43,7 @@ void AddPast(const TransactionView& past, TransactionView* view) {
 TransactionView Views::ViewOfStrays(const Gtrid& gtrid,
                                     const std::vector<Heuristic>& strays) const {
   TransactionView view{.gtrid = gtrid, .state = ViewState::kHeuristic};
-  switch (AnswerClient(gtrid, node_.View(), Live::kNone, node_.table())) {
+  switch (node_.RecordedOutcome(gtrid)) {
     case ClientAnswer::kCommitted:
       view.outcome = Outcome::kCommitted;
       break;
@@ -86,7 +86,7 @@ void Views::Show(GetCall& call) const {
     return;
   }
   TransactionView view{.gtrid = call.gtrid};
-  ClientAnswer answer = AnswerClient(call.gtrid, node_.View(), Live::kNone, node_.table());
+  ClientAnswer answer = node_.RecordedOutcome(call.gtrid);
   switch (answer) {
     case ClientAnswer::kCommitted:
       view.state = ViewState::kEnded;

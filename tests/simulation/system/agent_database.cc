@@ -13,8 +13,6 @@ using agent::Refusal;
 namespace {
 
 constexpr char kIdentity[] = "db-";
-// Behind the evidence of a vote: an application's session may hold the branch.
-constexpr std::string_view kApps = " app";
 
 Refusal Lost() {
   return {.cause = Cause::kConnectionLost, .code = "", .message = "the connection was lost"};

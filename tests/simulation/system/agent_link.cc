@@ -90,7 +90,8 @@ void AgentLink::Judge(const coordinator::AgentOutput& batch) {
     checker.Of(order.gid.gtrid).OnEndSaid(node_.id(), node_.views(), order.gid.gtrid);
     const auto decided = node_.DecidedAt(order.gid.gtrid);
     const bool apps = order.app_held && order.app_held->finisher == coordinator::Finisher::kApp;
-    if (order.commit && apps && decided && !checker.Of(order.gid).HasEnded(order.gid) &&
+    if (order.commit && apps && !order.missing && decided &&
+        !checker.Of(order.gid).HasEnded(order.gid) &&
         node_.clock().Now() - *decided < world_.limits.finish_grace) {
       checker.Wrong("5: its application has no time to commit " + Short(order.gid));
     }

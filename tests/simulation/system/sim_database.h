@@ -7,6 +7,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "base/types/inspection.h"
@@ -17,6 +18,9 @@
 #include "tests/simulation/system/timeline.h"
 
 namespace assent::simulation {
+
+// Ends the evidence of a branch that an application's session has prepared.
+inline constexpr std::string_view kApps = " app";
 
 class SimDatabase {
  public:

@@ -82,6 +82,8 @@ const Row kRows[] = {
     {"JoinFailureIgnored", Mutant::kJoinFailureIgnored, 100, SystemStory::kWithJoins},
     {"JoinKeyForgotten", Mutant::kJoinKeyForgotten, 100, SystemStory::kWithJoins},
     {"JoinKeyTakenOver", Mutant::kJoinKeyTakenOver, 100, SystemStory::kWithJoins},
+    {"HeldToldEarly", Mutant::kHeldToldEarly, 100, SystemStory::kWithJoins},
+    {"HeldNotAwaited", Mutant::kHeldNotAwaited, 100, SystemStory::kWithJoins},
     {"AbsenceNotAsked", Mutant::kAbsenceNotAsked, 50, SystemStory::kWithAbsences},
     {"AbsencePresumedDone", Mutant::kAbsencePresumedDone, 100, SystemStory::kWithAbsences},
     {"HazardWithdrawnEarly", Mutant::kHazardWithdrawnEarly, 400, SystemStory::kWithAbsences},

@@ -387,6 +387,7 @@ SystemStory::Met& SystemStory::Met::operator+=(const Met& other) {
   one_phase += other.one_phase;
   one_phase_proved += other.one_phase_proved;
   join_replays += other.join_replays;
+  held_finished += other.held_finished;
   marked += other.marked;
   promoted += other.promoted;
   withdrawals += other.withdrawals;
@@ -408,6 +409,7 @@ SystemStory::Met SystemStory::met() const {
   met.layouts = checker_.layout().number;
   met.keys_found_moved = checker_.keys_found_moved();
   met.joins = join_user_.committed();
+  met.held_finished = join_user_.finished_held();
   met.join_replays = join_user_.replayed();
   met.one_phase = one_phase_user_.committed();
   met.one_phase_proved = one_phase_user_.proved();

@@ -77,6 +77,7 @@ class SystemStory {
     size_t keys_found_moved = 0;
     size_t joins = 0;
     size_t join_replays = 0;
+    size_t held_finished = 0;
     size_t one_phase = 0;
     size_t one_phase_proved = 0;
     size_t withdrawals = 0;

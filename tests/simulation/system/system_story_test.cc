@@ -90,6 +90,7 @@ TEST(SystemStoryTest, JoinsCountWholeAndOnce) {
   }
   EXPECT_GT(met.joins, 2 * kStories);
   EXPECT_GT(met.join_replays, kStories / 2);
+  EXPECT_GT(met.held_finished, kStories / 2);
 }
 
 TEST(SystemStoryTest, HazardsStayOnlyWhereNoAgentHasEvidence) {
