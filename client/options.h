@@ -3,6 +3,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -39,6 +40,10 @@ struct ClientOptions {
   std::vector<std::string> agents = {};
   // How long the promotion of a local transaction waits for a leader, with its locks held.
   std::chrono::milliseconds promotion_timeout{2'000};
+  // How many lent sessions (see Loan) wait for their callers' decisions, and for how long. Beyond
+  // these limits an agent finishes the branch. 0 sessions: it always does.
+  size_t held_sessions_max = 64;
+  std::chrono::milliseconds hold_timeout{2'000};
 
   // Reads ASSENT_COORDINATORS, ASSENT_AGENTS and ASSENT_TLS_*. INVALID_ARGUMENT names the variable.
   static Result<ClientOptions> FromEnvironment();
@@ -185,8 +190,20 @@ struct OpenOptions {
   bool prepare = false;
 };
 
+// Lends a session to the client. A join then keeps it after Finish, and commits or rolls back on
+// it in the background. The functions run on any thread. The destruction of the last Client and
+// Transaction waits for that, so whatever they use must outlive those.
+struct Loan {
+  // Required. Called exactly once, also if Enlist fails: when the client has finished with the
+  // session, and no AppBranch refers to it. Unless `reusable`, close the connection.
+  std::function<void(bool reusable)> give_back;
+  // Optional: whether a request waits for a connection of the pool. The session is then given back
+  // early.
+  std::function<bool()> is_wanted = {};
+};
+
 struct EnlistOptions {
-  // Unset: kApp; in a joined transaction kAgent, since its outcome is heard elsewhere.
+  // Unset: kApp; in a joined transaction kAgent, unless the session is lent.
   std::optional<Finisher> finisher;
   // PostgreSQL: the role that the session prepares as, if it is not the agent's own. The agent
   // checks that it may finish for that role.
@@ -195,6 +212,7 @@ struct EnlistOptions {
   // done anew, as a new attempt. What became of the old one no longer matters.
   std::string again;
   std::optional<Dialect> dialect = {};  // As in PlannedBranch.
+  std::optional<Loan> loan = {};        // Only in a join, and not with `finisher`.
 };
 
 // When Commit answers.

@@ -162,13 +162,21 @@ WorkResult<AppBranch> Transaction::Enlist(const Agent& agent, std::string resour
                                           AppSession session, EnlistOptions options) {
   // Only an agent can check a role or register another attempt.
   const bool needs_agent = !options.role.empty() || !options.again.empty();
-  auto branch = impl_->Track({.promotes = needs_agent}, [&] {
+  const auto loan = options.loan ? std::make_shared<internal::LentSession>(*options.loan) : nullptr;
+  using Enlisted = WorkResult<std::shared_ptr<internal::AppBranchImpl>>;
+  auto branch = impl_->Track({.promotes = needs_agent}, [&]() -> Enlisted {
+    if (options.loan && (!options.loan->give_back || options.finisher || !joined())) {
+      return WorkError{
+          .status = InvalidArgument("the loan of the session of '" + resource +
+                                    "' needs a join and give_back, and takes no finisher"),
+          .resource = resource};
+    }
     if (internal::LocalPhase* phase = impl_->local_phase(); phase != nullptr && !needs_agent) {
       auto added = phase->Add({resource, session, options.finisher, options.dialect});
       if (!added.ok() || *added) return added;
     }
     return internal::EnlistBranch(
-        *impl_, {agent.impl_, std::move(resource), std::move(session), std::move(options)});
+        *impl_, {agent.impl_, std::move(resource), std::move(session), std::move(options), loan});
   });
   if (!branch.ok()) return branch.error();
   return AppBranch(*std::move(branch), impl_);

@@ -114,8 +114,8 @@ class Transaction {
   // first error, and then the transaction can only roll back.
   WorkResult<std::vector<Branch>> OpenAll(std::vector<Opening> openings);
 
-  // Registers a branch that the application holds on `session`, and begins it there. Errors as of
-  // Open; besides them:
+  // Registers a branch that the application holds on `session`, and begins it there. `agent` is
+  // called only if it has to check something first. Errors as of Open; besides them:
   //   INVALID_ARGUMENT  the session's connection_id is 0 on a database that ties prepared branches
   //                     to sessions; the agent may not finish for `role` (the message has the
   //                     GRANT).

@@ -47,6 +47,7 @@ class FakeCoordinator final : public v1::TransactionService::Service {
   Script script;
   Script joins;  // StartJoin and FinishJoin.
   std::atomic<bool> knows_joins = true;
+  std::atomic<bool> holds_joins = false;   // AddBranch and AwaitJoin, which does not wait.
   std::atomic<bool> begins_ahead = false;  // With a Commit that asks for it.
   std::function<void()> on_goodbye{};      // Set before the first call.
   std::string gtrids = "g-";               // How they begin; so too.
@@ -144,6 +145,29 @@ class FakeCoordinator final : public v1::TransactionService::Service {
       *reply->mutable_abort() = aborts_[request->gtrid()];
     }
     return step == Step::kLoseReply ? Lost() : grpc::Status::OK;
+  }
+
+  grpc::Status AddBranch(grpc::ServerContext*, const v1::AddBranchRequest* request,
+                         v1::AddBranchReply* reply) override {
+    if (!holds_joins) return {grpc::StatusCode::UNIMPLEMENTED, "unknown call"};
+    v1::RegisteredBranch* branch = reply->mutable_branch();
+    branch->set_gid(request->gtrid() + "/" + request->open_id());
+    branch->set_kind(FakeKind(request->branch().resource()));
+    *branch->mutable_statements() = FakeStatements(request->branch().resource(), branch->gid());
+    return grpc::Status::OK;
+  }
+
+  grpc::Status AwaitJoin(grpc::ServerContext*, const v1::AwaitJoinRequest* request,
+                         v1::AwaitJoinReply* reply) override {
+    MutexLock lock(mutex_);
+    released_.insert(request->released().begin(), request->released().end());
+    const auto known = outcomes_.find(request->gtrid());
+    reply->set_outcome(known == outcomes_.end() ? v1::OUTCOME_UNKNOWN : known->second);
+    return grpc::Status::OK;
+  }
+  std::set<std::string> released() {
+    MutexLock lock(mutex_);
+    return released_;
   }
 
   grpc::Status Get(grpc::ServerContext* context, const v1::GetRequest* request,
@@ -281,6 +305,7 @@ class FakeCoordinator final : public v1::TransactionService::Service {
   std::map<std::string, std::map<std::string, std::string>> left_to_app_ GUARDED_BY(mutex_);
   OtherPending other_pending_ GUARDED_BY(mutex_);
   std::set<std::string> finished_ GUARDED_BY(mutex_);
+  std::set<std::string> released_ GUARDED_BY(mutex_);
   std::vector<std::string> unused_ GUARDED_BY(mutex_);
   std::vector<uint64_t> clients_ GUARDED_BY(mutex_);
   std::vector<uint64_t> leaving_ GUARDED_BY(mutex_);

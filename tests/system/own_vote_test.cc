@@ -167,6 +167,27 @@ TEST_F(OwnVoteTest, ASessionThatWasResetIsLookedUpAgain) {
   EXPECT_FALSE(SystemTest::InMariadb("lost"));
 }
 
+TEST_F(OwnVoteTest, SessionsThatAreEnlistedAfterBeginVoteTooAndSurviveAReset) {
+  const client::Agent agents = Coordinators().Agents().value();
+  const auto keep = [&](const std::string& id) {
+    client::Transaction transaction = Coordinators().Begin().value();
+    ASSERT_TRUE(transaction.Enlist(agents, Deployment::kPostgresResource, postgres_).ok());
+    ASSERT_TRUE(transaction.Enlist(agents, Deployment::kMariadbResource, mariadb_).ok());
+    Insert(id);
+    const CommitResult result = transaction.Commit();
+    EXPECT_TRUE(result.committed() && result.applied) << result.ToString();
+    ExpectKept(id);
+  };
+  keep("late-1");
+  const double before = Asked();
+  keep("late-2");
+  EXPECT_EQ(Asked(), before);
+  sessions_.InMariadb("SET @assent_mark = NULL");
+  keep("late-3");
+  keep("late-4");
+  EXPECT_EQ(Asked(), before + 2);
+}
+
 TEST_F(OwnVoteTest, AFailedStatementIsNoVote) {
   ASSERT_TRUE(Keep("good").committed());
   client::Transaction transaction = Begin();

@@ -5,6 +5,7 @@
 #include "base/random.h"
 #include "client/internal/branch/app_core.h"
 #include "client/internal/branch/local_steps.h"
+#include "client/internal/values/error_messages.h"
 
 namespace assent::client::internal {
 namespace {
@@ -35,6 +36,12 @@ std::vector<SessionEnd> RunEach(SessionThreads& threads, const AppBranches& bran
 }
 
 }  // namespace
+
+AppBranchImpl::~AppBranchImpl() {
+  if (loan_ == nullptr) return;
+  const bool tied = may_be_prepared_ && identity_.statements.steps().tied_to_session();
+  loan_->set_reusable(state_ != State::kWorking && !tied && !finish_failed_ && watch_.is_sound());
+}
 
 WorkFailure AppBranchImpl::Failed(const char* verb, Phase phase, const Status& status) const {
   WorkError error = session_.last_error().value_or(WorkError{.status = status});
@@ -241,6 +248,10 @@ SessionStep AppBranchImpl::FinishStep(bool commit) const {
 void AppBranchImpl::FinishEnded(const SessionEnd& end) {
   missing_ = watch_.Has(Condition::kBranchMissing, Phase::kFinish, end.status) ||
              watch_.Has(Condition::kPreparedRolledBack, Phase::kFinish, end.status);
+  // An agent may be first to finish a branch that is not tied to the session.
+  finish_failed_ =
+      !end.status.ok() && (!missing_ || identity_.statements.steps().tied_to_session());
+  may_be_prepared_ = may_be_prepared_ && finish_failed_;
   watch_.FinishEnded(end.status);
 }
 
@@ -258,9 +269,26 @@ void AppBranchImpl::BeginEnded(const SessionEnd& end) {
   }
 }
 
+SessionEnd AppBranchImpl::PrepareUnmarked(const SessionEnd& refused) const {
+  const v1::BranchSteps& steps = identity_.statements.steps();
+  if (refused.status.ok() || !identity_.mark_optional || steps.prepare_unmarked().empty() ||
+      !Mentions(refused.status.message(), steps.other_session_token())) {
+    return refused;
+  }
+  bool in_branch = false;  // Proved by the statement that ends its work.
+  for (const std::string& sql : steps.prepare_unmarked()) {
+    const Status status = session_.Execute(sql);
+    if (!status.ok()) return in_branch ? SessionEnd{status, refused.failed} : refused;
+    in_branch = in_branch || sql == identity_.statements.abandon(0);
+  }
+  session_.vote() = {.lost = kLossesMax};
+  return {};
+}
+
 void AppBranchImpl::PrepareEnded(const SessionEnd& end) {
   if (!end.status.ok()) failure_ = Failed("PREPARE", Phase::kPrepare, end.status);
   watch_.PrepareEnded(end);
+  may_be_prepared_ = true;
   if (end.status.ok()) {
     state_ = State::kPrepared;
     told_ = end.told;
@@ -285,6 +313,7 @@ void AppBranchImpl::PrepareEnded(const SessionEnd& end) {
   // Where abandoning leaves alone what is prepared, it frees the session from what is not.
   if (MayGiveUp(sent, identity_.statements.steps().tied_to_session())) watch_.Abandon();
   if (auto error = escape()) failure_->error = *std::move(error);
+  may_be_prepared_ = sent;
   if (!sent) Release();
 }
 
@@ -334,7 +363,8 @@ std::optional<WorkFailure> PrepareAll(SessionThreads& threads, const AppBranches
   if (auto failure = FirstFailure(working)) return failure;
   std::vector<SessionEnd> ends =
       RunEach(threads, working, [](const AppBranchImpl& branch) { return branch.PrepareStep(); });
-  for (size_t i = 0; i < working.size(); ++i) working[i]->PrepareEnded(ends[i]);
+  for (size_t i = 0; i < working.size(); ++i)
+    working[i]->PrepareEnded(working[i]->PrepareUnmarked(ends[i]));
   std::optional<WorkFailure> failure = FirstFailure(working);
   return MayCommit(failure.has_value()) ? std::nullopt : failure;
 }

@@ -14,6 +14,7 @@
 #include "assent/v1/transaction_service.pb.h"
 #include "client/app_session.h"
 #include "client/internal/branch/legacy_steps.h"
+#include "client/internal/branch/lent_session.h"
 #include "client/internal/branch/session_watch.h"
 #include "client/internal/drivers/sessions.h"
 #include "client/internal/transport/work_failure.h"
@@ -38,12 +39,24 @@ class AppBranchImpl {
     std::string kind;
     v1::BranchStatements statements;
     bool enlisted = false;  // Through an agent, which has checked that it can finish the branch.
+    bool of_join = false;   // The coordinator leaves it to the service that has joined.
+    // It may prepare without its mark, as it could if an agent had enlisted it.
+    bool mark_optional = false;
   };
 
   AppBranchImpl(Identity identity, AppSession session, Finisher finisher)
       : identity_(std::move(identity)), session_(std::move(session)), finisher_(finisher) {
     AddLegacySteps(session_.vote().mark, &identity_.statements);
   }
+  ~AppBranchImpl();
+  AppBranchImpl(const AppBranchImpl&) = delete;
+  AppBranchImpl& operator=(const AppBranchImpl&) = delete;
+
+  // Before the branch is shared.
+  void Lend(std::shared_ptr<LentSession> loan) { loan_ = std::move(loan); }
+  // Null unless the session is lent.
+  const LentSession* loan() const { return loan_.get(); }
+  bool of_join() const { return identity_.of_join; }
 
   const std::string& gid() const { return identity_.gid; }
   const std::string& resource() const { return identity_.resource; }
@@ -74,6 +87,8 @@ class AppBranchImpl {
   void Release() { watch_.Release(); }
 
   void BeginEnded(const SessionEnd& end);
+  // If the session has only lost its mark, as in a pool's reset, prepares without it.
+  SessionEnd PrepareUnmarked(const SessionEnd& refused) const;
   void PrepareEnded(const SessionEnd& end);
   void FinishEnded(const SessionEnd& end);
   // The database no longer had the prepared branch when the session finished it.
@@ -118,12 +133,16 @@ class AppBranchImpl {
   // The session may be another one by now: its agent has to look again.
   void LoseMark() const;
 
+  // First, so that the session is destroyed before it is given back.
+  std::shared_ptr<LentSession> loan_;
   Identity identity_;
   const AppSession session_;
   const Finisher finisher_;
   SessionWatch watch_{session_, identity_.statements};
   State state_ = State::kWorking;
   bool missing_ = false;
+  bool may_be_prepared_ = false;  // PREPARE was sent, and the session has not finished the branch.
+  bool finish_failed_ = false;
   std::string told_;  // By the statements that prepared it.
   std::optional<WorkFailure> failure_;
 };

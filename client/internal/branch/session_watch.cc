@@ -210,6 +210,7 @@ void SessionWatch::SendAbandon() {
     status = session_.Execute(statement);
     if (std::exchange(in_branch_, false)) Inspect(status);
   }
+  abandon_failed_ = !status.ok();
   if (status.ok() && session_.guard() != nullptr) session_.guard()->Ended();
 }
 

@@ -54,6 +54,8 @@ class SessionWatch {
 
   // The connection left the branch, so its statements may have been committed locally.
   bool escaped() const { return escaped_; }
+  // Nothing has happened that forbids the reuse of the connection.
+  bool is_sound() const { return !escaped_ && !demoted_ && !abandon_failed_; }
 
  private:
   const v1::BranchSteps& steps() const { return statements_.steps(); }
@@ -73,6 +75,7 @@ class SessionWatch {
   bool escaped_ = false;
   bool checks_at_begin_ = false;
   bool demoted_ = false;
+  bool abandon_failed_ = false;
 };
 
 }  // namespace assent::client::internal

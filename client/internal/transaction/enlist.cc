@@ -1,20 +1,60 @@
 #include "client/internal/transaction/enlist.h"
 
+#include <algorithm>
+#include <variant>
+
 #include "client/internal/transport/results.h"
 #include "client/internal/values/text_check.h"
 
 namespace assent::client::internal {
+namespace {
 
-WorkResult<std::shared_ptr<AppBranchImpl>> EnlistBranch(TransactionImpl& transaction,
-                                                        const BranchToEnlist& wanted) {
-  if (Status status = transaction.TakesWork(); !status.ok()) {
-    return WorkError{
-        .status = status, .resource = wanted.resource, .doomed = status.code() == Code::kAborted};
+using Registered = std::variant<AppBranchImpl::Identity, WorkFailure>;
+
+// Nothing: the coordinator has refused, or is too old. The agent then registers the branch, or
+// reports the error.
+std::optional<Registered> AddAtCoordinator(TransactionImpl& transaction,
+                                           const BranchToEnlist& wanted,
+                                           const std::string& join_id) {
+  Coordinators& coordinators = transaction.coordinators();
+  // The agent checks these before any work is done.
+  if (!wanted.options.role.empty() || !wanted.options.again.empty() ||
+      wanted.session.connection_id() == 0 || coordinators.LacksAddBranch()) {
+    return std::nullopt;
   }
-  const Status text = CheckUtf8({{"resource", wanted.resource}, {"role", wanted.options.role}});
-  if (!text.ok()) return WorkError{.status = text, .resource = wanted.resource};
-  const Finisher finisher =
-      wanted.options.finisher.value_or(transaction.joined() ? Finisher::kAgent : Finisher::kApp);
+  v1::AddBranchRequest request;
+  request.set_gtrid(transaction.gtrid());
+  request.set_token(transaction.token());
+  request.set_open_id(transaction.NextOpenId());
+  request.set_join_id(join_id);
+  request.mutable_branch()->set_resource(wanted.resource);
+  ToProto(wanted.session, Finisher::kApp, request.mutable_branch()->mutable_app_held());
+  const milliseconds retry_for =
+      std::min(wanted.agents->options().retry_for, transaction.deadline().Remaining());
+  const auto may_repeat = [](const Failure& failure) {
+    return IsPassing(failure) && failure.status.code() != Code::kResourceExhausted;
+  };
+  v1::AddBranchReply reply;
+  const Failure failure = coordinators.Call<v1::AddBranchRequest, v1::AddBranchReply>(
+      "AddBranch", &Coordinators::Stub::AddBranch, request, &reply,
+      {coordinators.clock().Now() + retry_for, may_repeat},
+      [](const v1::AddBranchReply&) { return true; });
+  if (failure.status.ok()) {
+    return AppBranchImpl::Identity{.gid = reply.branch().gid(),
+                                   .resource = wanted.resource,
+                                   .kind = reply.branch().kind(),
+                                   .statements = reply.branch().statements(),
+                                   .of_join = !join_id.empty(),
+                                   .mark_optional = join_id.empty()};
+  }
+  if (failure.status.code() == Code::kUnimplemented) coordinators.NoteLacksAddBranch();
+  // If an earlier attempt has registered the branch, it is never prepared, and Commit aborts.
+  if (!failure.answered && IsPassing(failure)) return Read({failure, /*unclear=*/true}, retry_for);
+  return std::nullopt;
+}
+
+Registered EnlistAtAgent(TransactionImpl& transaction, const BranchToEnlist& wanted,
+                         Finisher finisher) {
   v1::EnlistRequest request;
   request.set_token(transaction.token());
   request.set_gtrid(transaction.gtrid());
@@ -28,15 +68,41 @@ WorkResult<std::shared_ptr<AppBranchImpl>> EnlistBranch(TransactionImpl& transac
   v1::EnlistReply reply;
   FirstCall call{.doing = doing, .resource = wanted.resource, .deadline = transaction.deadline()};
   auto failure = wanted.agents->Work(call, &AgentImpl::Stub::Enlist, request, &reply);
+  if (failure) return *std::move(failure);
+  return AppBranchImpl::Identity{reply.gid(), wanted.resource, reply.kind(), reply.statements(),
+                                 /*enlisted=*/true};
+}
+
+}  // namespace
+
+WorkResult<std::shared_ptr<AppBranchImpl>> EnlistBranch(TransactionImpl& transaction,
+                                                        const BranchToEnlist& wanted) {
+  if (Status status = transaction.TakesWork(); !status.ok()) {
+    return WorkError{
+        .status = status, .resource = wanted.resource, .doomed = status.code() == Code::kAborted};
+  }
+  const Status text = CheckUtf8({{"resource", wanted.resource}, {"role", wanted.options.role}});
+  if (!text.ok()) return WorkError{.status = text, .resource = wanted.resource};
+  Finisher finisher =
+      wanted.options.finisher.value_or(transaction.joined() ? Finisher::kAgent : Finisher::kApp);
+  const bool may_hold = wanted.loan && transaction.coordinators().options().held_sessions_max > 0;
+  const std::string join_id = may_hold ? transaction.holding_id() : "";
+  std::optional<Registered> registered;
+  if (finisher == Finisher::kApp || !join_id.empty()) {
+    registered = AddAtCoordinator(transaction, wanted, join_id);
+    if (registered) finisher = Finisher::kApp;
+  }
+  if (!registered) registered = EnlistAtAgent(transaction, wanted, finisher);
+  std::optional<WorkFailure> failure;
+  if (auto* failed = std::get_if<WorkFailure>(&*registered)) failure = std::move(*failed);
   // The transaction may have ended on another thread, and nothing would roll this session back.
   if (Status status = transaction.TakesWork(); !failure && !status.ok()) {
     failure = Doomed(AbortCause::kClientRollback, status);
   }
   if (!failure) {
     auto branch = std::make_shared<AppBranchImpl>(
-        AppBranchImpl::Identity{reply.gid(), wanted.resource, reply.kind(), reply.statements(),
-                                /*enlisted=*/true},
-        wanted.session, finisher);
+        std::get<AppBranchImpl::Identity>(*std::move(registered)), wanted.session, finisher);
+    branch->Lend(wanted.loan);
     transaction.Hold(branch, wanted.options.again);
     failure = BeginAll(transaction.threads(), {branch});
     if (!failure) return branch;
@@ -47,6 +113,11 @@ WorkResult<std::shared_ptr<AppBranchImpl>> EnlistBranch(TransactionImpl& transac
 }
 
 WorkStatus VoteOn(TransactionImpl& transaction, AppBranchImpl& branch, AgentSet& agents) {
+  if (branch.of_join()) {
+    return WorkError{.status = FailedPrecondition("the session of branch " + branch.gid() +
+                                                  " is lent, so the client votes for it"),
+                     .resource = branch.resource()};
+  }
   if (branch.state() != AppBranchImpl::State::kPrepared &&
       branch.state() != AppBranchImpl::State::kUnclear) {
     return WorkError{.status = FailedPrecondition("branch " + branch.gid() +

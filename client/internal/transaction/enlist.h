@@ -1,4 +1,4 @@
-// The calls to an agent about an app-held branch.
+// Registers an app-held branch after Begin, and obtains its vote from an agent.
 #pragma once
 
 #include "client/internal/transaction/transaction_impl.h"
@@ -11,6 +11,7 @@ struct BranchToEnlist {
   std::string resource;
   AppSession session;
   EnlistOptions options;
+  std::shared_ptr<LentSession> loan{};  // Shared with the branch.
 };
 
 WorkResult<std::shared_ptr<AppBranchImpl>> EnlistBranch(TransactionImpl& transaction,

@@ -108,8 +108,10 @@ Result<v1::StartJoinReply> JoinCalls::Start() {
   return reply;
 }
 
-Result<CommitResult> JoinCalls::Finish(const std::string& result, milliseconds retry_for) {
+Result<CommitResult> JoinCalls::Finish(const std::string& result, milliseconds retry_for,
+                                       const std::vector<v1::Ticket>& tickets) {
   v1::FinishJoinRequest request;
+  request.mutable_tickets()->Assign(tickets.begin(), tickets.end());
   if (result.size() > kJoinResultBytesMax) {
     request.set_result_dropped(true);
   } else if (!start_.key().empty()) {

@@ -5,6 +5,7 @@
 #include <exception>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "base/mutex.h"
 #include "client/context.h"
@@ -24,11 +25,16 @@ class JoinCalls {
   // Errors as of Client::StartJoin. After a success, further calls send nothing.
   Result<v1::StartJoinReply> Start() EXCLUDES(mutex_);
   // Returns the transaction's outcome so far, or an error if no coordinator confirmed the call.
-  Result<CommitResult> Finish(const std::string& result, milliseconds retry_for);
+  Result<CommitResult> Finish(const std::string& result, milliseconds retry_for,
+                              const std::vector<v1::Ticket>& tickets = {});
   // Aborts the transaction. Nothing: no outcome was received, and Rollback must be sent instead.
   std::optional<CommitResult> Fail(const WorkError& error, milliseconds retry_for);
 
   bool open_ended() const { return start_.open_ended_client() != 0; }
+  // Empty unless the leader tracks this join, and its end is explicit.
+  std::string holding_id() const {
+    return state_ == State::kRegistered && !open_ended() ? start_.join_id() : "";
+  }
   bool started() const { return state_ != State::kNew; }
   // Whether an exception is propagating that was not when the join was created.
   bool unwinding() const { return std::uncaught_exceptions() > exceptions_; }

@@ -178,6 +178,9 @@ std::optional<WorkFailure> TransactionImpl::Prepare(const AppBranches& branches)
 
 Status TransactionImpl::Finish(const AppBranches& branches, Outcome outcome) {
   if (Forked()) return ForkError();
+  if (std::ranges::any_of(branches, &AppBranchImpl::of_join)) {
+    return FailedPrecondition("the session is lent, so the client finishes its branch");
+  }
   FinishEnd end = FinishAll(threads(), branches, outcome);
   {
     MutexLock lock(mutex_);

@@ -84,6 +84,9 @@ class TransactionImpl {
   }
   bool already_committed() const { return origin_ == Origin::kCommittedBefore; }
   bool joined() const { return origin_ == Origin::kJoined; }
+  Coordinators& coordinators() const { return *coordinators_; }
+  // As in JoinCalls; empty if the transaction is not joined.
+  std::string holding_id() const { return join_ ? join_->holding_id() : ""; }
   SessionThreads& threads() const { return coordinators_->session_threads(); }
 
   // FAILED_PRECONDITION once Commit or Rollback was called; ABORTED when roll-back-only.
@@ -191,6 +194,8 @@ class TransactionImpl {
   CommitResult SendAbort(milliseconds retry_for) EXCLUDES(mutex_);
   // Hands back the connections whose branches this process will not finish.
   void ReleaseSessions() EXCLUDES(mutex_);
+  // After a join: gives the lent sessions back, or holds those that await the outcome.
+  void PassOnLentSessions() EXCLUDES(mutex_);
 
   bool EndsLocally() { return local_phase_ && local_phase_->EndsLocally(); }
   // What holds for a result that no coordinator has to be asked for.

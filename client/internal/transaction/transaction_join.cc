@@ -1,6 +1,11 @@
 // How a joined transaction ends.
 #include "client/internal/transaction/transaction_impl.h"
 
+#include <algorithm>
+#include <iterator>
+
+#include "client/internal/transaction/held_join.h"
+
 namespace assent::client::internal {
 namespace {
 
@@ -26,12 +31,18 @@ JoinResult TransactionImpl::FinishJoin(const std::string& result) {
   if (error) {
     end = EndByRollback(retry_for);
   } else {
-    Result<CommitResult> reply = join_->Finish(result, retry_for);
+    std::vector<v1::Ticket> tickets;
+    for (const auto& branch : held()) {
+      if (auto vote = branch->OwnVote(); vote && branch->of_join())
+        tickets.push_back(*std::move(vote));
+    }
+    Result<CommitResult> reply = join_->Finish(result, retry_for, tickets);
     finished = reply.ok() && reply->unknown();
     end = EndOwn(reply.ok() ? *reply : SendRollback(retry_for), Acknowledgement::kDecided, {});
   }
   end = Keep(std::move(end));
   ReleaseSessions();
+  PassOnLentSessions();
   if (end.atomicity_violated) return {.status = DataLoss(end.abort.message), .abort = end.abort};
   if (end.aborted()) return {.status = Aborted(end.ToString()), .abort = end.abort};
   if (end.committed() && error) return {.status = PartialJoinError(gtrid_, error->status)};
@@ -40,6 +51,20 @@ JoinResult TransactionImpl::FinishJoin(const std::string& result) {
                      "the end of the join in transaction " + gtrid_ +
                          " was not confirmed; use Client::Resolve: " + end.ToString() +
                          (error ? "; the join failed with: " + error->status.message() : "")}};
+}
+
+void TransactionImpl::PassOnLentSessions() {
+  AppBranches lent;
+  {
+    MutexLock lock(mutex_);
+    const auto is_lent = [](const auto& branch) { return branch->loan() != nullptr; };
+    std::ranges::copy_if(held_, std::back_inserter(lent), is_lent);
+    std::erase_if(held_, is_lent);
+  }
+  std::erase_if(lent, [](const auto& branch) {
+    return !branch->of_join() || branch->state() == AppBranchImpl::State::kOver;
+  });
+  if (!lent.empty()) HoldUntilDecided(*coordinators_, gtrid_, token_, std::move(lent));
 }
 
 bool TransactionImpl::AbandonJoin() {

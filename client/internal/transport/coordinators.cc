@@ -48,6 +48,11 @@ Result<std::shared_ptr<Coordinators>> Coordinators::Make(ClientOptions options,
     return InvalidArgument("try_timeout is " + std::to_string(options.try_timeout.count()) +
                            " ms; it must be positive");
   }
+  if (options.hold_timeout <= milliseconds(0)) {
+    return InvalidArgument(
+        "hold_timeout is " + std::to_string(options.hold_timeout.count()) +
+        " ms; it must be positive. To hold no sessions, set held_sessions_max to 0");
+  }
   auto credentials = MakeCredentials(options.tls);
   if (!credentials.ok()) return credentials.status();
   auto coordinators = ShareUntilFork(std::unique_ptr<Coordinators>(
@@ -62,6 +67,11 @@ Coordinators::Coordinators(ClientOptions options, Credentials credentials,
   MutexLock lock(mutex_);
   for (const std::string& endpoint : options_.endpoints) Find(endpoint);
   configured_ = nodes_.size();
+}
+
+Coordinators::~Coordinators() {
+  constexpr std::chrono::seconds kOutcomeWaitMax{5};  // The caller may wait for this process.
+  held_joins_.Finish(clock_->Now() + kOutcomeWaitMax);
 }
 
 std::shared_ptr<const Coordinators::Node> Coordinators::Current(Group group) {
@@ -235,22 +245,24 @@ bool Coordinators::SendReports(const FinishedReports::Gids& gids, bool last) {
   }
   if (!last && lease_.IsDue(now)) (void)RenewLease();  // In vain: it is due again.
   const bool more = !last && (open || lease_.needed());
-  if (request.gids().empty() && request.unused().empty() && request.leaving() == 0) {
-    return more || !ahead_.empty();
+  if (!request.gids().empty() || !request.unused().empty() || request.leaving() != 0) {
+    Report(std::move(request));
   }
+  return more || !ahead_.empty();
+}
+
+void Coordinators::Report(v1::ReportFinishedRequest report) {
   auto may_repeat = [](const Failure& failure) {
     return failure.status.code() == Code::kUnavailable ||
            failure.status.code() == Code::kResourceExhausted;
   };
   const Patience patience{clock_->Now() + options_.destructor_timeout, may_repeat};
-  for (const auto& [group, part] : Divide(std::move(request))) {
+  for (const auto& [group, part] : Divide(std::move(report))) {
     v1::ReportFinishedReply reply;
-    // If it does not arrive, the agents find out.
     (void)Call<v1::ReportFinishedRequest, v1::ReportFinishedReply>(
         "ReportFinished", &Stub::ReportFinished, part, &reply, patience,
         [](const v1::ReportFinishedReply&) { return true; }, nullptr, group);
   }
-  return more || !ahead_.empty();
 }
 
 grpc::Status Coordinators::Ask(const Node& node, Method<v1::AskRequest, v1::AskReply>,

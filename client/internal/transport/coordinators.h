@@ -27,6 +27,7 @@
 #include "client/internal/transport/open_transactions.h"
 #include "client/internal/transport/promotion_gate.h"
 #include "client/internal/transport/rpc.h"
+#include "client/internal/values/background_jobs.h"
 #include "client/internal/values/fork.h"
 #include "client/internal/values/session_threads.h"
 #include "client/options.h"
@@ -62,6 +63,18 @@ inline void Put(const v1::StartJoinRequest& request, v1::ClientCall* to) {
 inline void Put(const v1::FinishJoinRequest& request, v1::ClientCall* to) {
   *to->mutable_finish_join() = request;
 }
+inline void Put(const v1::AwaitJoinRequest& request, v1::ClientCall* to) {
+  *to->mutable_await_join() = request;
+}
+inline void Put(const v1::AddBranchRequest& request, v1::ClientCall* to) {
+  *to->mutable_add_branch() = request;
+}
+inline void Take(v1::ClientAnswer* from, v1::AwaitJoinReply* to) {
+  to->Swap(from->mutable_await_join());
+}
+inline void Take(v1::ClientAnswer* from, v1::AddBranchReply* to) {
+  to->Swap(from->mutable_add_branch());
+}
 inline void Take(v1::ClientAnswer* from, v1::StartJoinReply* to) {
   to->Swap(from->mutable_start_join());
 }
@@ -93,6 +106,8 @@ inline Group GroupOf(const v1::GetRequest& request) { return GroupOf(request.gtr
 inline Group GroupOf(const v1::ReportFinishedRequest&) { return std::nullopt; }
 inline Group GroupOf(const v1::StartJoinRequest& request) { return GroupOf(request.gtrid()); }
 inline Group GroupOf(const v1::FinishJoinRequest& request) { return GroupOf(request.gtrid()); }
+inline Group GroupOf(const v1::AwaitJoinRequest& request) { return GroupOf(request.gtrid()); }
+inline Group GroupOf(const v1::AddBranchRequest& request) { return GroupOf(request.gtrid()); }
 inline Group GroupOf(const v1::BatchRequest&) { return std::nullopt; }
 inline Group GroupOf(const v1::AskRequest&) { return 0; }
 inline Group GroupOf(const v1::GetStatusRequest&) { return 0; }
@@ -119,6 +134,11 @@ class Coordinators {
   static Result<std::shared_ptr<Coordinators>> Make(ClientOptions options,
                                                     std::shared_ptr<ClientClock> clock);
 
+  // Waits for the held joins.
+  ~Coordinators();
+  Coordinators(const Coordinators&) = delete;
+  Coordinators& operator=(const Coordinators&) = delete;
+
   // Calls until the answer is settled, or a failure may not be repeated, or patience ends; then
   // answers the last failure. A status that is OK means settled. At least one try is made.
   template <typename Request, typename Reply>
@@ -135,6 +155,13 @@ class Coordinators {
 
   // Of the branches that this process committed by itself.
   FinishedReports& reports() { return reports_; }
+  // Sends a report at once. If it does not arrive, the agents find out.
+  void Report(v1::ReportFinishedRequest report);
+  // Their capacity is the number of sessions.
+  BackgroundJobs& held_joins() { return held_joins_; }
+  // A coordinator has recently refused AddBranch as unknown.
+  bool LacksAddBranch() const { return clock_->Now() < lacks_add_branch_until_.load(); }
+  void NoteLacksAddBranch() { lacks_add_branch_until_ = clock_->Now() + std::chrono::seconds(10); }
   // As BegunAhead::Ask. Of several groups no more is begun ahead at a node whose turn is over.
   BegunAhead::Asked AskAhead(const std::string& kind, MonotonicTime now);
   // A Commit that was sent then has brought along the answer to the next Begin of this kind.
@@ -226,6 +253,8 @@ class Coordinators {
   OpenTransactions open_;
   PromotionGate promotions_;
   SessionThreads session_threads_;
+  BackgroundJobs held_joins_{session_threads_, options_.held_sessions_max};
+  std::atomic<MonotonicTime> lacks_add_branch_until_ = MonotonicTime::min();
   std::atomic<uint64_t> last_lock_ = 0;
   Lease lease_{*clock_};
   Mutex mutex_;

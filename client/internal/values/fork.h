@@ -3,8 +3,10 @@
 #pragma once
 
 #include <memory>
+#include <thread>
 
 #include "base/status.h"
+#include "client/internal/values/background_jobs.h"
 
 namespace assent::client::internal {
 
@@ -20,8 +22,13 @@ std::shared_ptr<T> ShareUntilFork(std::unique_ptr<T> object) {
   CountConnected(1);
   return {object.release(), [](T* shared) {
             if (Forked()) return;
-            delete shared;
-            CountConnected(-1);
+            const auto destroy = [shared] {
+              delete shared;
+              CountConnected(-1);
+            };
+            // An application's callback may drop the last reference, and a client waits for its
+            // jobs.
+            BackgroundJobs::IsInJob() ? std::thread(destroy).detach() : destroy();
           }};
 }
 

@@ -3,14 +3,18 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <atomic>
 #include <chrono>
+#include <condition_variable>
 #include <cstdlib>
 #include <exception>
 #include <functional>
 #include <future>
 #include <iostream>
+#include <list>
 #include <map>
 #include <memory>
+#include <mutex>
 #include <nlohmann/json.hpp>
 #include <set>
 #include <stdexcept>
@@ -179,6 +183,39 @@ class Connections {
   MysqlSession my_{*mariadb_};
 };
 
+// Each entry has a connection to both databases, of which a join uses one.
+class Pool {
+ public:
+  explicit Pool(Json command) : command_(std::move(command)) {}
+
+  // Null if the service's connections are not lent.
+  Connections* Borrow(EnlistOptions* options) {
+    if (!command_.contains("lend")) return nullptr;
+    std::unique_lock lock(mutex_);
+    waiting_ = true;
+    returned_.wait(lock, [&] { return lent_.size() < command_.at("lend").at("size"); });
+    waiting_ = false;
+    if (idle_.empty()) idle_.emplace_back(command_);
+    lent_.splice(lent_.begin(), idle_, idle_.begin());
+    const auto give_back = [this, entry = lent_.begin()](bool reusable) {
+      const std::lock_guard held(mutex_);
+      idle_.splice(idle_.begin(), lent_, entry);
+      if (!reusable) idle_.pop_front();
+      returned_.notify_all();
+    };
+    options->loan = Loan{give_back, [this] { return waiting_.load(); }};
+    return &lent_.front();
+  }
+
+ private:
+  const Json command_;
+  std::mutex mutex_;
+  std::condition_variable returned_;
+  std::list<Connections> idle_;
+  std::list<Connections> lent_;
+  std::atomic<bool> waiting_ = false;
+};
+
 ClientOptions OptionsOf(const Json& command) {
   ClientOptions options{.endpoints = command.at("coordinators")};
   if (options.endpoints.empty()) options = Unwrap(ClientOptions::FromEnvironment());
@@ -187,6 +224,10 @@ ClientOptions OptionsOf(const Json& command) {
   }
   options.try_timeout = options.begin_retry_for = options.destructor_timeout = kPatience;
   options.promotion_timeout = std::chrono::milliseconds(command.value("promote_ms", 60'000));
+  if (const auto lend = command.find("lend"); lend != command.end()) {
+    options.held_sessions_max = lend->at("held_max");
+    options.hold_timeout = std::chrono::milliseconds(lend->at("hold_ms").get<int>());
+  }
   return options;
 }
 
@@ -196,6 +237,7 @@ class Driver {
   explicit Driver(const Json& command)
       : patience_(command.at("work_ms").get<int>()),
         options_(OptionsOf(command)),
+        pool_(command),
         client_(Unwrap(Client::Connect(options_))),
         connections_(command) {
     for (const auto& agent : command.at("agents").items()) {
@@ -293,13 +335,19 @@ class Driver {
          .fingerprint = command.value("fingerprint", ""),
          .retry_for = patience_},
         [&](Transaction& transaction) -> Result<std::string> {
-          for (const Json& own : command.at("own"))
-            Unwrap(transaction.Enlist(AgentOf(own), own, connections_.Session(own)));
+          for (const Json& own : command.at("own")) {
+            EnlistOptions options;
+            borrowed_ = pool_.Borrow(&options);
+            Unwrap(transaction.Enlist(AgentOf(own), own, Current().Session(own), options));
+          }
           return Body(transaction);
         });
     transaction_ = nullptr;
+    borrowed_ = nullptr;
     return ToReply(result);
   }
+
+  Connections& Current() { return borrowed_ != nullptr ? *borrowed_ : connections_; }
 
   void Fork(const Json& command) {
     if (const pid_t child = fork(); child != 0) {
@@ -337,7 +385,7 @@ class Driver {
       Unwrap(transaction_->Enlist(AgentOf(resource), resource, connections_.Session(resource)));
     if (command.contains("parameters"))
       return connections_.RunWith(resource, text, command.at("parameters").at(0));
-    if (op == "query") return connections_.Run(resource, text, transaction_ != nullptr);
+    if (op == "query") return Current().Run(resource, text, transaction_ != nullptr);
     if (op == "result_sets") return ResultSets(BranchOf(resource), text, command.at("way"));
     Json value;
     if (op == "execute") {
@@ -400,8 +448,10 @@ class Driver {
 
   const std::chrono::milliseconds patience_;
   const ClientOptions options_;
+  Pool pool_;
   Client client_;
   Connections connections_;
+  Connections* borrowed_ = nullptr;  // By the running join.
   std::map<std::string, Agent> agents_;
   const Agent learned_ = Unwrap(client_.Agents({.retry_for = patience_}));
   Transaction* transaction_ = nullptr;
