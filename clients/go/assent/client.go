@@ -28,15 +28,19 @@ type Client struct {
 	reports       transaction.Reports
 	liveness      transaction.Liveness
 	joinCallbacks transaction.Pending
+	heldJoins     transaction.Pending
+	heldSessions  transaction.HeldSessions
+	oldLeader     transaction.OldLeader
 	outage        transaction.Outage
 	testKeys      testKeys
 
-	background context.Context // Ends at Close.
-	stop       context.CancelFunc
-	closing    sync.Once
-	mu         sync.Mutex
-	closed     bool
-	active     sync.WaitGroup // Transactions, joins and batches.
+	background  context.Context // Ends at Close.
+	stop        context.CancelFunc
+	stopHolding context.CancelFunc
+	closing     sync.Once
+	mu          sync.Mutex
+	closed      bool
+	active      sync.WaitGroup // Transactions, joins and batches.
 }
 
 // NewClient validates the configuration. The client connects at its first call.
@@ -51,6 +55,9 @@ func NewClient(config Config) (*Client, error) {
 	c := &Client{id: randomID(), config: config, intervals: timing.Default}
 	c.ahead.KeptFor = c.intervals.Ahead
 	c.background, c.stop = context.WithCancel(context.Background())
+	c.oldLeader.KeptFor = c.intervals.UpgradeCheck
+	c.heldSessions.Max, c.heldSessions.Timeout = config.HeldSessionsMax, config.Timeouts.Hold
+	c.heldSessions.Closing, c.stopHolding = context.WithCancel(context.Background())
 	c.coordinators = transport.NewCoordinators(&transport.Dialer{TLS: config.TLS, Options: config.DialOptions},
 		config.Coordinators, config.Timeouts.Attempt, c.ahead.ExpireAll)
 	c.agents = transport.NewAgents(&transport.Dialer{TLS: config.AgentTLS, Options: config.DialOptions},
@@ -62,8 +69,8 @@ func NewClient(config Config) (*Client, error) {
 	return c, nil
 }
 
-// Close waits for running transactions, and up to 5 s for the OnCommit callbacks of finished joins. It then
-// closes the connections to the servers. Do not call it inside a transaction.
+// Close waits for running transactions, and up to 5 s for the held sessions and OnCommit callbacks of finished
+// joins. It then closes the connections to the servers. Do not call it inside a transaction.
 func (c *Client) Close() {
 	c.closing.Do(func() {
 		c.mu.Lock()
@@ -71,7 +78,9 @@ func (c *Client) Close() {
 		c.mu.Unlock()
 		c.active.Wait()
 		c.reports.Close()
-		for _, gtrid := range c.joinCallbacks.Drain(callbackWaitMax) {
+		giveUpAt := time.Now().Add(callbackWaitMax)
+		c.closeHeldJoins()
+		for _, gtrid := range c.joinCallbacks.Drain(timing.Left(giveUpAt)) {
 			c.logf("transaction %s: the client is closing before the OnCommit callbacks of a join have completed", gtrid)
 		}
 		c.liveness.Leave()
@@ -79,6 +88,15 @@ func (c *Client) Close() {
 		c.coordinators.Close()
 		c.agents.Close()
 	})
+}
+
+// closeHeldJoins waits for the outcomes, and then for the release of the remaining sessions.
+func (c *Client) closeHeldJoins() {
+	c.heldJoins.Drain(callbackWaitMax)
+	c.stopHolding()
+	for _, gtrid := range c.heldJoins.Drain(c.config.Timeouts.Rollback) {
+		c.logf("transaction %s: the client is closing before a join has finished its branches; agents finish them", gtrid)
+	}
 }
 
 // admit must be followed by leave if it succeeds. A running body may make calls while the client drains.

@@ -36,7 +36,10 @@ type Config struct {
 	// TestMode is for an application's unit tests. The client then uses no servers, and commits the databases of a
 	// transaction one after another, which is not atomic.
 	TestMode bool
-	Timeouts Timeouts
+	// HeldSessionsMax limits the pooled connections that finished joins keep until their callers have decided.
+	// Agents finish the branches above the limit. The default is 64, and a negative number turns holding off.
+	HeldSessionsMax int
+	Timeouts        Timeouts
 	// Logger receives problems that no call can return. The default is log.Default().
 	Logger interface{ Printf(string, ...any) }
 	// DialOptions are added to all gRPC connections, for example for metrics. They must not retry calls.
@@ -52,6 +55,8 @@ type Timeouts struct {
 	Begin, Work, Commit, Rollback time.Duration
 	// Promote replaces Begin in a promotion (2 s). It is short, because the transaction holds a connection and locks.
 	Promote time.Duration
+	// Hold is how long a finished join keeps its connections while the outcome is unknown (2 s).
+	Hold time.Duration
 }
 
 // LoadTLS reads PEM files, such as those of `assentctl certs`. certFile and keyFile may both be empty.
@@ -114,9 +119,12 @@ func (c *Config) complete() error {
 	if c.Logger == nil {
 		c.Logger = log.Default()
 	}
+	if c.HeldSessionsMax == 0 {
+		c.HeldSessionsMax = 64
+	}
 	t := &c.Timeouts
 	for field, seconds := range map[*time.Duration]time.Duration{
-		&t.Attempt: 20, &t.Begin: 10, &t.Work: 5, &t.Commit: 30, &t.Rollback: 5, &t.Promote: 2} {
+		&t.Attempt: 20, &t.Begin: 10, &t.Work: 5, &t.Commit: 30, &t.Rollback: 5, &t.Promote: 2, &t.Hold: 2} {
 		if err := checkDuration("a field of Timeouts", *field, 24*time.Hour); err != nil {
 			return err
 		}

@@ -25,6 +25,9 @@ const (
 // the work counts, or none. If Join returns nil, the work commits or rolls back with the caller's. If f
 // fails, the whole transaction is aborted. Join does not retry.
 //
+// Join returns before the caller decides. The client keeps the connections that it took from pools, and finishes
+// their branches in the background; see Config.HeldSessionsMax.
+//
 // With IdempotencyKey, f is not called again after a join with that key has finished in the transaction.
 func (c *Client) Join(ctx context.Context, header string, f func(*Tx) error, options ...Option) error {
 	_, err := c.JoinResult(ctx, header, func(tx *Tx) ([]byte, error) { return nil, f(tx) }, options...)
@@ -39,7 +42,8 @@ func (c *Client) JoinResult(ctx context.Context, header string, f func(*Tx) ([]b
 	if err != nil {
 		return nil, err
 	}
-	j := &join{Tx: c.newTx(ctx, o, pb.Finisher_FINISHER_AGENT), id: own.NewID()}
+	j := &join{Tx: c.newTx(ctx, o)}
+	j.joinID = own.NewID()
 	if j.gtrid, j.token, err = transaction.ParseHeader(header); err != nil {
 		return nil, err
 	}
@@ -55,11 +59,10 @@ func (c *Client) JoinResult(ctx context.Context, header string, f func(*Tx) ([]b
 	return j.run(f)
 }
 
-// join is a unit of work in another process's transaction (docs/internals/protocols.md 5.5). This process
-// does not receive the outcome, so the agents finish its own branches.
+// join is a unit of work in another process's transaction (docs/internals/protocols.md 5.5).
 type join struct {
 	*Tx
-	id string
+	hold *transaction.Hold // Nil unless it keeps sessions after FinishJoin. They are no longer the worker's.
 }
 
 func (j *join) run(f func(*Tx) ([]byte, error)) (result []byte, err error) {
@@ -91,11 +94,10 @@ func (j *join) run(f func(*Tx) ([]byte, error)) (result []byte, err error) {
 	if err := firstError(j.prepareOwn(), j.caller.Err()); err != nil {
 		return nil, j.abort(&setback{failed: err})
 	}
-	if err := j.finish(result); err != nil {
+	err = j.finish(result)
+	j.follow(err)
+	if err != nil {
 		return nil, err
-	}
-	if len(j.callbacks) > 0 {
-		j.client.joinCallbacks.Go(j.gtrid, j.awaitCommit)
 	}
 	return result, nil
 }
@@ -108,7 +110,7 @@ func (j *join) call(ctx context.Context, method string, request, reply any, retr
 // register waits while another join with the same key is running.
 func (j *join) register() (*pb.StartJoinReply, error) {
 	o, timeouts := j.options, j.client.config.Timeouts
-	request := &pb.StartJoinRequest{Gtrid: j.gtrid, JoinId: j.id, Key: o.key, Fingerprint: o.fingerprint,
+	request := &pb.StartJoinRequest{Gtrid: j.gtrid, JoinId: j.joinID, Key: o.key, Fingerprint: o.fingerprint,
 		Label: o.label, Token: j.token}
 	if request.Label == "" && len(os.Args) > 0 {
 		request.Label = printable(filepath.Base(os.Args[0]), 128)
@@ -145,8 +147,8 @@ func (j *join) notStarted(failure *transport.Failure) error {
 }
 
 func (j *join) finish(result []byte) error {
-	j.leaveOwnToAgents()
-	request := &pb.FinishJoinRequest{Gtrid: j.gtrid, JoinId: j.id, Token: j.token}
+	request := &pb.FinishJoinRequest{Gtrid: j.gtrid, JoinId: j.joinID, Token: j.token}
+	request.Tickets, request.Released = j.holdOwn()
 	if j.options.key != "" {
 		if request.ResultDropped = len(result) > joinResultBytesMax; !request.ResultDropped {
 			request.Result = result
@@ -166,11 +168,13 @@ func (j *join) finish(result []byte) error {
 			if failure.Denied() {
 				cause = deniedWork(j.gtrid, "", failure)
 			}
+			j.rollBackHeld()
 			return j.explain(&setback{failed: cause}, rolledBack.Abort)
 		}
 	}
 	switch outcomeOf(reply.Outcome) {
 	case Aborted:
+		j.rollBackHeld()
 		return j.explain(&setback{failed: newAbort(j.gtrid, reply.Abort)}, nil)
 	case Expired:
 		return outcomeExpired(j.gtrid)
@@ -184,7 +188,7 @@ func (j *join) abort(s *setback) error {
 	defer j.leaveOwnToAgents()
 	failure := j.describe(j.explain(s, nil))
 	var reply pb.FinishJoinReply
-	if lost := j.call(j.client.background, "FinishJoin", &pb.FinishJoinRequest{Gtrid: j.gtrid, JoinId: j.id,
+	if lost := j.call(j.client.background, "FinishJoin", &pb.FinishJoinRequest{Gtrid: j.gtrid, JoinId: j.joinID,
 		Failure: failure, Token: j.token}, &reply, j.client.config.Timeouts.Rollback); lost != nil {
 		j.client.logf("transaction %s: the failure of a join was not confirmed: %s", j.gtrid, lost.Message)
 		return j.explain(s, nil)
@@ -213,18 +217,4 @@ func (j *join) describe(err error) *pb.JoinFailure {
 		}
 	}
 	return failure
-}
-
-// awaitCommit runs the callbacks when they can see the transaction's rows.
-func (j *join) awaitCommit() {
-	c := j.client
-	wait := timing.Left(j.deadline) + c.config.Timeouts.Commit
-	status, err := c.await(c.background, j.gtrid, wait, func(s Status) bool {
-		return s.Outcome != Unknown && len(s.Pending) == 0
-	})
-	if status.Abort != nil && status.Abort.Cause == CausePresumed {
-		c.logf("transaction %s is not on record, as after a commit without writes: %d OnCommit callbacks were not run",
-			j.gtrid, len(j.callbacks))
-	}
-	j.runCallbacks(status, firstError(err, status.err()))
 }

@@ -84,8 +84,8 @@ type Database interface {
 }
 
 // Using takes a connection from each database at the start, in this order, and registers it with Begin.
-// Only such a connection can use the short commit path; any other is enlisted through its agent at its
-// first statement. It applies to Run and Join.
+// Any other connection costs a call to the coordinator at its first statement, and so does every connection
+// of a join. It applies to Run and Join.
 func Using(databases ...Database) Option {
 	return Option{"Using", forRun | forJoin, func(o *options) error {
 		for _, database := range databases {

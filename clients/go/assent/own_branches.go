@@ -4,7 +4,6 @@ import (
 	"context"
 	"sync"
 
-	pb "assent.example/assent.git/clients/go/assentv1"
 	"assent.example/assent.git/clients/go/internal/branch/own"
 	"assent.example/assent.git/clients/go/internal/branch/work"
 	"assent.example/assent.git/clients/go/internal/transport"
@@ -131,7 +130,7 @@ func (tx *Tx) ownBranch(source own.Source) (*own.Branch, error) {
 	if tx.isSnapshot() {
 		return nil, values.Invalid("%s: a snapshot reads only through the agents: use Tx.Query", source.Resource)
 	}
-	branch := own.NewBranch(source, own.Settings{Client: tx.client.id, Finisher: tx.finisher,
+	branch := own.NewBranch(source, own.Settings{Client: tx.client.id, InJoin: tx.joinID != "",
 		PrimaryCheck: tx.client.intervals.PrimaryCheck, TestMode: tx.client.config.TestMode})
 	tx.own = append(tx.own, branch)
 	return branch, nil
@@ -176,15 +175,8 @@ func (tx *Tx) beginOwn(ctx context.Context, branch *own.Branch) error {
 	if err := branch.Connect(ctx, true); err != nil {
 		return err
 	}
-	if resource := branch.Source.Resource; branch.GID == "" {
-		var reply pb.EnlistReply
-		if _, failure := tx.client.agents.First(ctx, tx.gtrid, resource, transport.AgentCall{
-			Method: "Enlist", Reply: &reply, Deadline: tx.deadline, Request: &pb.EnlistRequest{
-				Gtrid: tx.gtrid, Resource: resource, OpenId: own.NewID(), AppHeld: branch.Held, Token: tx.token},
-		}); failure != nil {
-			return agentError(tx.gtrid, resource, failure)
-		}
-		if err := branch.Register(reply.Gid, reply.Kind, reply.Statements); err != nil {
+	if branch.GID == "" {
+		if err := tx.registerOwn(ctx, branch); err != nil {
 			return err
 		}
 	}

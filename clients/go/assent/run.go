@@ -34,7 +34,7 @@ func (c *Client) run(ctx context.Context, o *options, f func(*Tx) error) (t *att
 	}
 	defer c.leave()
 	err = retry(ctx, o.retryFor, func() (bool, error) {
-		t = &attempt{Tx: c.newTx(ctx, o, pb.Finisher_FINISHER_APP)}
+		t = &attempt{Tx: c.newTx(ctx, o)}
 		err := t.run(f)
 		return err != nil && worthRetrying(err) && t.canReconnect(), err
 	})
@@ -62,7 +62,7 @@ func (c *Client) Snapshot(ctx context.Context, resources []string, f func(*Tx) e
 	c.reports.SendAll(ctx) // The commit barrier waits for unreported branches.
 	var read bool
 	var returned error
-	t := &attempt{Tx: c.newTx(ctx, o, pb.Finisher_FINISHER_APP)}
+	t := &attempt{Tx: c.newTx(ctx, o)}
 	err = t.run(func(tx *Tx) error {
 		read, returned = true, f(tx)
 		return returned

@@ -160,13 +160,7 @@ func (t *attempt) conclude(ctx context.Context, tickets []*pb.Ticket, reply *pb.
 		t.leaveOwnToAgents()
 		return t.report(Status{GTRID: t.gtrid}, outcomeUnknown(t.gtrid, failure.Message, nil))
 	}
-	for _, pending := range reply.Pending {
-		for _, branch := range t.own {
-			if branch.GID == pending.Gid {
-				branch.Verify(pending.LaterEvidence)
-			}
-		}
-	}
+	keepEvidence(t.own, reply.Pending)
 	status := statusOfCommit(t.gtrid, reply)
 	t.endReadOnly(status.Outcome)
 	switch status.Outcome {
@@ -176,50 +170,12 @@ func (t *attempt) conclude(ctx context.Context, tickets []*pb.Ticket, reply *pb.
 		t.endOwn(t.own, (*own.Branch).Rollback)
 	}
 	t.leaveOwnToAgents()
-	return t.report(t.awaitVerdict(ctx, status))
-}
-
-// awaitVerdict waits if a prepared branch was gone. Only its agent can tell whether it was committed.
-func (t *attempt) awaitVerdict(ctx context.Context, status Status) (Status, error) {
-	judged := func(s Status) bool {
-		for _, pending := range s.Pending {
-			for _, branch := range t.own {
-				if branch.Missing() && branch.GID == pending.GID {
-					return s.Heuristic
-				}
-			}
-		}
-		return true
-	}
-	if judged(status) {
-		return status, status.err()
-	}
-	var missing []string
-	for _, branch := range t.own {
-		if branch.Missing() {
-			missing = append(missing, branch.GID)
-		}
-	}
-	status, err := t.client.await(ctx, t.gtrid, t.client.config.Timeouts.Commit, func(s Status) bool {
-		return s.Outcome == Committed && judged(s)
-	}, missing...)
-	if err != nil {
-		return Status{GTRID: t.gtrid}, outcomeUnknown(t.gtrid, "another session has ended a prepared branch, and "+
-			"its agent has not confirmed the commit", ctx.Err())
-	}
-	return status, status.err()
+	return t.report(t.awaitVerdict(ctx, status, missingGIDs(t.own)))
 }
 
 func (t *attempt) commitOwn(status Status, tickets []*pb.Ticket) Status {
 	used := t.usedOwn()
-	ctx, cancel := cleanupContext(t.caller, t.client.config.Timeouts.Commit)
-	defer cancel()
-	var gids []string
-	for i, committed := range concurrently(used, func(b *own.Branch) bool { return b.Commit(ctx) }) {
-		if committed {
-			gids = append(gids, used[i].GID)
-		}
-	}
+	gids := t.commitPrepared(used)
 	if len(gids) == 0 {
 		return status
 	}

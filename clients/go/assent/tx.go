@@ -30,10 +30,10 @@ const overdueGrace = time.Second
 // A failed call prevents the commit, even if the function ignores the error. So does a call that is still
 // running, or whose rows are still open, when the function returns.
 type Tx struct {
-	client   *Client
-	options  *options
-	finisher pb.Finisher
-	calls    work.Set
+	client  *Client
+	options *options
+	joinID  string // Empty unless it is a join.
+	calls   work.Set
 
 	promoter  *promoter    // Nil unless the transaction has begun locally.
 	testID    string       // Replaces gtrid in the test mode.
@@ -60,8 +60,8 @@ type Tx struct {
 	status    Status
 }
 
-func (c *Client) newTx(ctx context.Context, o *options, finisher pb.Finisher) *Tx {
-	return &Tx{client: c, options: o, finisher: finisher, caller: ctx}
+func (c *Client) newTx(ctx context.Context, o *options) *Tx {
+	return &Tx{client: c, options: o, caller: ctx}
 }
 
 // identify is called when the coordinator has accepted the transaction or join.

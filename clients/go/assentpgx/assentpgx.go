@@ -16,7 +16,8 @@ import (
 // DB is a pool or a connection for one resource. It implements assent.Database.
 type DB struct{ source own.Source }
 
-// New takes one connection of the pool for each transaction.
+// New takes one connection of the pool for each transaction. A join keeps its connection until its caller has
+// decided; see Config.HeldSessionsMax.
 func New(resource string, pool *pgxpool.Pool) *DB {
 	db := &DB{own.Source{Resource: resource, Origin: pool, Pooled: true}}
 	if pool != nil {
@@ -27,6 +28,11 @@ func New(resource string, pool *pgxpool.Pool) *DB {
 			}
 			return &drivers.Pgx{Wire: pooled.Conn().PgConn(), Native: pooled.Conn(), OnRelease: pooled.Release}, nil
 		}
+		full := func() bool { // The pool counts a wait only when that has ended.
+			stat := pool.Stat()
+			return stat.AcquiredConns() >= stat.MaxConns()
+		}
+		db.source.Watch = func() func() bool { return full }
 	}
 	return db
 }

@@ -17,7 +17,7 @@ import (
 type DB struct{ source own.Source }
 
 // New takes one connection of the pool for each transaction. Statements on the pool itself are not part of
-// any transaction.
+// any transaction. A join keeps its connection until its caller has decided; see Config.HeldSessionsMax.
 func New(resource string, pool *sql.DB) *DB {
 	db := &DB{own.Source{Resource: resource, Origin: pool, Pooled: true}}
 	if pool != nil {
@@ -28,8 +28,19 @@ func New(resource string, pool *sql.DB) *DB {
 			}
 			return drivers.NewSQL(conn, true)
 		}
+		db.source.Watch = func() func() bool { return watch(pool) }
 	}
 	return db
+}
+
+// watch reports starvation if the pool is full and a request has had to wait. Stats does not say whether one
+// still waits. If an earlier request is in the queue, the branch itself has to wait, which counts too.
+func watch(pool *sql.DB) (starved func() bool) {
+	waitsBefore := pool.Stats().WaitCount
+	return func() bool {
+		stats := pool.Stats()
+		return stats.WaitCount > waitsBefore && stats.InUse >= stats.MaxOpenConnections
+	}
 }
 
 // NewConn uses one connection, in one transaction at a time. Meanwhile use it only through the Handle. It is

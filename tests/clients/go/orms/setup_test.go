@@ -4,9 +4,11 @@ package orms
 import (
 	"context"
 	"database/sql"
+	"database/sql/driver"
 	"errors"
 	"fmt"
 	"os"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -55,7 +57,8 @@ func is(t *testing.T, err, target error) {
 }
 
 func newClient(t *testing.T, config assent.Config) *assent.Client {
-	config.Timeouts = assent.Timeouts{Attempt: hang, Begin: hang, Work: hang, Commit: hang, Rollback: hang, Promote: hang}
+	config.Timeouts = assent.Timeouts{Attempt: hang, Begin: hang, Work: hang, Commit: hang, Rollback: hang, Promote: hang,
+		Hold: hang}
 	client, err := assent.NewClient(config)
 	must(t, err)
 	t.Cleanup(client.Close)
@@ -71,10 +74,24 @@ func localClient(t *testing.T) *assent.Client {
 		})}})
 }
 
+// connects counts the connections that all pools have opened.
+var connects atomic.Int64
+
+type countingConnector struct{ driver.Connector }
+
+func (c countingConnector) Connect(ctx context.Context) (driver.Conn, error) {
+	connects.Add(1)
+	return c.Connector.Connect(ctx)
+}
+
 // pool has one connection, so a leak or a statement outside the transaction hangs.
 func (s server) pool(t *testing.T) *sql.DB {
-	pool, err := sql.Open(s.driver, os.Getenv(s.variable))
+	lookup, err := sql.Open(s.driver, os.Getenv(s.variable))
 	must(t, err)
+	defer lookup.Close()
+	connector, err := lookup.Driver().(driver.DriverContext).OpenConnector(os.Getenv(s.variable))
+	must(t, err)
+	pool := sql.OpenDB(countingConnector{connector})
 	pool.SetMaxOpenConns(1)
 	t.Cleanup(func() { pool.Close() })
 	return pool

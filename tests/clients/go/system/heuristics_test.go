@@ -36,15 +36,7 @@ func (i *interference) run(ctx context.Context, verb string) error {
 		i.tx = tx
 		i.attempts++
 		p.hook(map[string]func() bool{"commit": func() bool {
-			var gid string
-			operator := i.observers[pg]
-			err := operator.QueryRow("SELECT gid FROM pg_prepared_xacts WHERE strpos(gid, $1) > 0", tx.GTRID()).Scan(&gid)
-			if err == nil {
-				_, err = operator.Exec(verb + " PREPARED '" + gid + "'")
-			}
-			if err != nil {
-				i.t.Error(err)
-			}
+			i.endByHand(tx.GTRID(), verb)
 			return true
 		}}, nil)
 		must(i.t, tx.OnCommit(func() { i.callbacks++ }))
@@ -53,14 +45,31 @@ func (i *interference) run(ctx context.Context, verb string) error {
 	}, assent.Using(pgDB, myDB))
 }
 
+// endByHand commits or rolls back the transaction's PostgreSQL branch. Any goroutine may call it.
+func (k *table) endByHand(gtrid, verb string) {
+	var gid string
+	operator := k.observers[pg]
+	err := operator.QueryRow("SELECT gid FROM pg_prepared_xacts WHERE strpos(gid, $1) > 0", gtrid).Scan(&gid)
+	if err == nil {
+		_, err = operator.Exec(verb + " PREPARED '" + gid + "'")
+	}
+	if err != nil {
+		k.t.Error(err)
+	}
+}
+
+func forgetOutcome(t *testing.T, gtrid string) {
+	waitUntil(t, "the logged outcome is forgotten", func() bool {
+		return exec.Command(os.Getenv("ASSENT_BIN")+"/assentctl", "--endpoint", os.Getenv("ASSENT_COORDINATORS"),
+			"forget", gtrid).Run() == nil
+	})
+}
+
 func TestBranchRolledBackByHand(t *testing.T) {
 	i := newInterference(t)
 	err := i.run(ctx, "ROLLBACK")
 	is(t, err, assent.ErrAtomicityViolated)
-	waitUntil(t, "the logged outcome is forgotten", func() bool {
-		return exec.Command(os.Getenv("ASSENT_BIN")+"/assentctl", "--endpoint", os.Getenv("ASSENT_COORDINATORS"),
-			"forget", i.tx.GTRID()).Run() == nil
-	})
+	forgetOutcome(t, i.tx.GTRID())
 	says(t, err, i.tx.GTRID())
 	equal(t, errors.Is(err, assent.ErrAborted), false)
 	status := i.tx.Status()

@@ -22,10 +22,16 @@ type meter struct {
 	rows                int
 }
 
+// stopTimers applies to the clients that are created before restore is called.
+func stopTimers() (restore func()) {
+	before := timing.Default
+	timing.Default = timing.Intervals{Ahead: time.Hour, Report: time.Hour, PrimaryCheck: time.Hour, UpgradeCheck: time.Hour}
+	return func() { timing.Default = before }
+}
+
 func newMeter(t *testing.T, postgresql flavor, config assent.Config) *meter {
 	m := &meter{table: newTable(t)}
-	defer func(before timing.Intervals) { timing.Default = before }(timing.Default)
-	timing.Default = timing.Intervals{Ahead: time.Hour, Report: time.Hour, PrimaryCheck: time.Hour}
+	defer stopTimers()()
 	var address string
 	address, m.pgTap = tapDatabase(t, pg)
 	m.pg = postgresql.open(t, address)

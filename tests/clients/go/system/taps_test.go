@@ -68,7 +68,7 @@ func (p *tap) take() string {
 // tappedClient's tap sees the unary calls to coordinators and agents, except health probes.
 func tappedClient(t *testing.T, config assent.Config) (*assent.Client, *tap) {
 	p := &tap{}
-	config.DialOptions = []grpc.DialOption{grpc.WithUnaryInterceptor(func(ctx context.Context, method string,
+	config.DialOptions = append(config.DialOptions, grpc.WithUnaryInterceptor(func(ctx context.Context, method string,
 		request, reply any, conn *grpc.ClientConn, invoke grpc.UnaryInvoker, options ...grpc.CallOption) error {
 		name := path.Base(method)
 		if commit, ok := request.(*pb.CommitRequest); ok && commit.LocalCommit != 0 {
@@ -83,7 +83,7 @@ func tappedClient(t *testing.T, config assent.Config) (*assent.Client, *tap) {
 			return lost
 		}
 		return err
-	})}
+	}))
 	return newClient(t, config), p
 }
 

@@ -27,7 +27,7 @@ const (
 // Settings are the same for all branches of a transaction.
 type Settings struct {
 	Client       uint64
-	Finisher     pb.Finisher
+	InJoin       bool
 	PrimaryCheck time.Duration
 	TestMode     bool
 }
@@ -55,6 +55,8 @@ type Branch struct {
 	discarded  bool
 	escaped    bool
 	missing    bool
+	finishErr  error
+	starved    func() bool // From Source.Watch, in a join.
 }
 
 // NewBranch returns a branch without a connection.
@@ -84,6 +86,12 @@ func (b *Branch) Escaped() bool { return b.escaped }
 // Missing reports whether Commit found that the server or another session had ended the prepared branch.
 func (b *Branch) Missing() bool { return b.missing }
 
+// FinishError returns why Commit or Rollback has failed, or nil.
+func (b *Branch) FinishError() error { return b.finishErr }
+
+// StarvesPool reports whether a request may be waiting for the connection of a join.
+func (b *Branch) StarvesPool() bool { return b.starved != nil && b.starved() }
+
 // Connect obtains the connection, unless the branch has one. If identify is set, it also sets Held.
 func (b *Branch) Connect(ctx context.Context, identify bool) error {
 	if !b.Connected() {
@@ -112,6 +120,9 @@ func (b *Branch) checkIdle(ctx context.Context) error {
 }
 
 func (b *Branch) acquire(ctx context.Context) error {
+	if b.settings.InJoin && b.Source.Watch != nil {
+		b.starved = b.Source.Watch()
+	}
 	conn, err := b.Source.Acquire(ctx)
 	if err != nil {
 		b.discarded = true
@@ -133,7 +144,7 @@ func (b *Branch) acquire(ctx context.Context) error {
 
 func (b *Branch) hold() {
 	age := timing.Min(time.Since(b.session.identifiedAt), 1000*time.Hour).Truncate(time.Second)
-	b.Held = &pb.AppHeld{ConnectionId: b.session.ID, Finisher: b.settings.Finisher, AgeMs: timing.ToMs(age)}
+	b.Held = &pb.AppHeld{ConnectionId: b.session.ID, Finisher: pb.Finisher_FINISHER_APP, AgeMs: timing.ToMs(age)}
 }
 
 // inspect identifies a new session, and reports whether it is in a PostgreSQL transaction, where BEGIN would
@@ -173,7 +184,7 @@ func (b *Branch) refuseInTransaction() error {
 		b.Source.Resource)
 }
 
-// Register takes the reply of Begin or Enlist.
+// Register takes the reply of Begin, AddBranch or Enlist.
 func (b *Branch) Register(gid, kind string, statements *pb.BranchStatements) error {
 	if err := b.checkKind(kind); err != nil {
 		return err

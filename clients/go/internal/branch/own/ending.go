@@ -188,6 +188,7 @@ func (b *Branch) Commit(ctx context.Context) bool {
 	if e := drivers.Describe(err); err != nil {
 		b.missing = e.Has(dberrors.BranchMissing, dberrors.Finish) || e.Has(dberrors.PreparedRolledBack, dberrors.Finish)
 	}
+	b.finishErr = err
 	b.end(err)
 	return err == nil
 }
@@ -201,7 +202,9 @@ func (b *Branch) Rollback(ctx context.Context) {
 	if drivers.Describe(err).Has(dberrors.BranchMissing, dberrors.Finish) { // The agent may have been first.
 		err = nil
 	}
-	b.end(err)
+	if b.end(err); b.discarded { // PostgreSQL also refuses while the agent is rolling the branch back.
+		b.finishErr = err
+	}
 }
 
 // end takes the error of the branch's last statement. After one, only PostgreSQL's own refusal, such as

@@ -17,6 +17,8 @@ type Source struct {
 	// Pooled is false if the application keeps the connection, and could use it directly.
 	Pooled  bool
 	Acquire func(context.Context) (drivers.Conn, error)
+	// Watch is called before Acquire. Its result reports whether a request may be waiting for a connection.
+	Watch func() (starved func() bool)
 	// InTestTransaction says that the connection is in a transaction of a test, so the branch is a savepoint.
 	InTestTransaction bool
 }

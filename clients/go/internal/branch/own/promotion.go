@@ -23,6 +23,7 @@ func (b *Branch) OfferPromotion(ctx context.Context) error {
 		return b.failToPromote(ctx, err)
 	}
 	b.hold()
+	b.OfferVote()
 	b.Held.Promoted, b.Held.LocalName = true, b.local.name
 	return nil
 }
@@ -37,11 +38,15 @@ func (b *Branch) Promote(ctx context.Context, registered *pb.RegisteredBranch) e
 	} else if len(promote) == 0 {
 		return values.Invalid("%s: the coordinator is too old to promote a local transaction: upgrade it", b.Source.Resource)
 	}
+	marks := !b.session.marked && statements.Mark != ""
+	if marks {
+		promote = append([]string{statements.Mark}, promote...)
+	}
 	var err error
-	if b.session.PostgreSQL {
+	if b.session.PostgreSQL { // A rollback undoes the mark, so that counts only after PREPARE has shown it.
 		err = b.promoteAndBind(ctx, promote, statements)
-	} else {
-		err = b.run(ctx, promote)
+	} else if err = b.run(ctx, promote); err == nil && marks {
+		b.session.marked = true
 	}
 	if err != nil {
 		return b.failToPromote(ctx, err)

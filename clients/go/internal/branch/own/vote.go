@@ -13,11 +13,16 @@ type vote struct {
 	token    string // Completes the evidence.
 }
 
-// OfferVote is called before Begin, because only a branch that Begin registers can vote for itself.
+// OfferVote is called before Begin or AddBranch.
 func (b *Branch) OfferVote() {
 	if b.session.Tells || !b.session.PostgreSQL {
 		b.Held.Mark, b.Held.Tells = b.session.mark, b.session.Tells
 	}
+}
+
+// LeaveVoteToAgent is called before a registration. It undoes OfferVote.
+func (b *Branch) LeaveVoteToAgent(finisher pb.Finisher) {
+	b.Held.Mark, b.Held.Tells, b.Held.Finisher = "", false, finisher
 }
 
 // Verified reports whether an agent has verified an earlier branch of this session.
@@ -27,7 +32,9 @@ func (b *Branch) Verified() bool { return b.session.evidence[b.vote.verifier] !=
 func (b *Branch) told(value string) {
 	mark, token, _ := strings.Cut(value, " ")
 	b.vote.shown, b.vote.token = mark != "" && mark == b.session.mark, token
-	if !b.vote.shown && b.session.marked {
+	if b.vote.shown {
+		b.session.marked = true
+	} else if b.session.marked {
 		b.session.loseMark()
 	}
 }

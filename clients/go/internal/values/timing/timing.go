@@ -16,10 +16,13 @@ type Intervals struct {
 	Report time.Duration
 	// PrimaryCheck is how long a connection that has passed check_primary may skip it.
 	PrimaryCheck time.Duration
+	// UpgradeCheck is how long a call is avoided after a leader has not implemented it.
+	UpgradeCheck time.Duration
 }
 
 // Default is copied by each new client. Tests that count round trips lengthen it.
-var Default = Intervals{Ahead: 250 * time.Millisecond, Report: 125 * time.Millisecond, PrimaryCheck: time.Second}
+var Default = Intervals{Ahead: 250 * time.Millisecond, Report: 125 * time.Millisecond, PrimaryCheck: time.Second,
+	UpgradeCheck: 10 * time.Second}
 
 // Backoff doubles from 10 ms to Max, with jitter.
 type Backoff struct {

@@ -128,6 +128,13 @@ func (d *driver) connect(c command) (err error) {
 	if c.PromoteMs != 0 {
 		config.Timeouts.Promote = time.Duration(c.PromoteMs) * time.Millisecond
 	}
+	poolSize := 1
+	if lend := c.Lend; lend != nil {
+		c.Pool, poolSize, config.Timeouts.Hold = true, lend.Size, time.Duration(lend.HoldMs)*time.Millisecond
+		if config.HeldSessionsMax = lend.HeldMax; lend.HeldMax == 0 {
+			config.HeldSessionsMax = -1
+		}
+	}
 	if c.TLS != nil {
 		if config.TLS, err = assent.LoadTLS(c.TLS["ca_file"], c.TLS["cert_file"], c.TLS["key_file"]); err != nil {
 			return err
@@ -150,7 +157,8 @@ func (d *driver) connect(c command) (err error) {
 			return err
 		}
 		if c.Pool {
-			pool.SetMaxOpenConns(1)
+			pool.SetMaxOpenConns(poolSize)
+			pool.SetMaxIdleConns(poolSize)
 			d.own[resource] = connection{pool: pool, db: assentsql.New(resource, pool)}
 			continue
 		}

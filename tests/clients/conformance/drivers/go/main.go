@@ -32,7 +32,12 @@ type command struct {
 	LocalFirst                                         bool  `json:"local_first"`
 	OnePhase                                           bool  `json:"one_phase"`
 	TLS                                                map[string]string
-	MariaDB                                            struct {
+	Lend                                               *struct {
+		Size    int
+		HeldMax int   `json:"held_max"`
+		HoldMs  int64 `json:"hold_ms"`
+	}
+	MariaDB struct {
 		Host, User, Database string
 		Port                 int
 	}
