@@ -164,7 +164,7 @@ func (j *join) awaitApplied(known Status) (Status, error) {
 			return s.Outcome != Unknown && len(s.Pending) == 0
 		})
 	}
-	if known.Outcome == Committed && status.Outcome != Committed { // A commit without writes has no record.
+	if known.Outcome == Committed && status.Outcome == Aborted { // A commit without writes has no record.
 		return known, nil
 	}
 	if status.Abort != nil && status.Abort.Cause == CausePresumed {
