@@ -9,9 +9,10 @@ import pg from 'pg';
 import {MYSQL_CLIENT, POSTGRESQL_CLIENT} from '../scopes/prisma.mjs';
 
 const TARGET = 0.8;
-// V8 optimizes a function only after thousands of calls, and again after it has seen the other workload.
-const WARM_UP = [{workload: 'write', transactions: 300, ms: 1000}, {workload: 'read', transactions: 6000, ms: 5000},
-  {workload: 'write', transactions: 2000, ms: 2000}];
+// V8 optimizes a function only after thousands of calls, and again after it has seen the other workload. A time limit
+// would leave the slower variant less optimized.
+const WARM_UP = [{workload: 'write', transactions: 300}, {workload: 'read', transactions: 10_000},
+  {workload: 'write', transactions: 1000}];
 const {values: options} = parseArgs({options: Object.fromEntries(
   Object.entries({workers: '1', rounds: '21', period: '50', only: ''})
     .map(([name, value]) => [name, {type: 'string', default: value}]))});

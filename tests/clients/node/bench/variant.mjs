@@ -60,7 +60,7 @@ const transaction = client ? (work) => client.scope({[resource]: model.db}, (all
   model.transaction;
 
 /** Returns transactions per second, and this process's CPU microseconds for one. */
-async function measure({workload, ms, transactions = Infinity}) {
+async function measure({workload, ms = Infinity, transactions = Infinity}) {
   const [start, cpuBefore] = [performance.now(), process.cpuUsage()];
   let count = 0;
   await Promise.all(Array.from({length: workers}, async (_, id) => {
