@@ -105,7 +105,7 @@ class CoreClient {
                 const passes = abortPasses(error) || (0, driver_errors_js_1.isTransientError)('STATEMENT', error) || tx.causedByTransient(error);
                 return { error, passes };
             }
-            await tx.commit({ acknowledge: options.acknowledge });
+            await tx.commitIn(task, options);
             return { result };
         }
         catch (error) {

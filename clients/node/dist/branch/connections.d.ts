@@ -1,6 +1,7 @@
 import type { Driver } from '../drivers/driver.js';
 import { Session } from '../drivers/session.js';
 import { AssentError } from '../values/errors.js';
+import type { Signal } from '../values/signal.js';
 import type { Guard } from './guards/guard.js';
 import type { Pool } from './pool.js';
 /** A connection of a driver other than pg and mysql2. */
@@ -46,16 +47,16 @@ export declare class Held {
     /** Whether the branch can begin at its first statement. A single connection that may be in a transaction is refused
      * at once. */
     get canBeginLater(): boolean;
-    static take(resource: string, source: Connectable, pool: Pool | undefined, waitMs: number, signal?: AbortSignal, identifies?: 'now' | 'later'): Promise<Held>;
+    static take(resource: string, source: Connectable, pool: Pool | undefined, waitMs: number, signal?: Signal, identifies?: 'now' | 'later'): Promise<Held>;
     get closed(): boolean;
     /** Costs one query for each connection, which a local transaction must not pay. */
-    identify(waitMs: number, signal?: AbortSignal): Promise<void>;
+    identify(waitMs: number, signal?: Signal): Promise<void>;
     /** Returns what the application works with. */
     lend(guard: Guard): object;
     /** From now on, calls that are made directly on the connection go to its guard. */
     admit(guard: Guard): void;
     /** Runs statements of this client. If the database does not respond in time, it closes the connection and throws. */
-    within<T>(send: () => Promise<T>, ms: number, signal?: AbortSignal): Promise<T>;
+    within<T>(send: () => Promise<T>, ms: number, signal?: Signal): Promise<T>;
     /** Closes the connection while a statement is running. */
     interrupt(): void;
     /** It may still stand in the transaction, so nobody must get it. */

@@ -20,11 +20,12 @@ exports.closedConnections = new WeakSet();
 const alreadyInTransaction = (resource) => (0, errors_js_1.invalid)(`the connection for ${resource} is already in a transaction: end that one first, or pass a pool`);
 exports.alreadyInTransaction = alreadyInTransaction;
 async function leaseFrom(pool, resource, waitMs, signal) {
-    const lease = (0, scope_js_1.outside)(pool.lease);
+    const lease = (0, scope_js_1.unscoped)(pool.lease);
     if (await (0, time_js_1.finishesWithin)(lease, waitMs, signal))
-        return lease;
+        return await lease;
     (0, scope_js_1.outside)(async () => (await lease).release(false)).catch(patch_js_1.ignore);
-    signal?.throwIfAborted();
+    if (signal?.aborted)
+        throw signal.reason;
     throw new errors_js_1.AssentError('LIMIT', `the pool for ${resource} had no free connection within ${waitMs} ms: enlarge it, ` +
         'or list the pools in the option connections, which checks out in a fixed order', { resource, retryable: true });
 }
@@ -196,7 +197,7 @@ class Held {
             this.#emitter?.off('error', this.#onError);
         if (!this.lease)
             return;
-        (0, scope_js_1.outside)(() => this.lease?.release(this.#closed)).catch((error) => {
+        (0, scope_js_1.unscoped)(async () => await this.lease?.release(this.#closed)).catch((error) => {
             (0, warnings_js_1.warn)('a connection could not be returned to its pool', error);
         });
     }

@@ -1,6 +1,7 @@
 import type { AbortCause, Ticket } from '../generated/messages.js';
 import { AbortedError } from '../values/errors.js';
 import { type Abort } from '../values/outcome.js';
+import { type Signal } from '../values/signal.js';
 import type { Deadline } from '../values/time.js';
 /** How this process came to the transaction. */
 export type Origin = 'begun' | 'committed-before' | 'joined';
@@ -32,7 +33,7 @@ export declare class Fate {
     get token(): string;
     protected identify(gtrid: string, token: string): void;
     /** Ends what is under way: given by the caller's signal, or when the transaction is given up. */
-    get signal(): AbortSignal;
+    get signal(): Signal;
     stop(reason: unknown): void;
     forgetSignal(): void;
     /** The first failure that dooms it is kept. */

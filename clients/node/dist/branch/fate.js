@@ -6,6 +6,7 @@ exports.toldAbort = toldAbort;
 const node_events_1 = require("node:events");
 const errors_js_1 = require("../values/errors.js");
 const outcome_js_1 = require("../values/outcome.js");
+const signal_js_1 = require("../values/signal.js");
 // Where the coordinators have no words of their own for it.
 const EXPLAINED = {
     PRESUMED: 'the coordinator that began it restarted or lost leadership before the decision',
@@ -35,7 +36,7 @@ class Fate {
     #doom;
     // Private, so that console.log does not show it.
     #token;
-    #stop = new AbortController();
+    #stop = new signal_js_1.Stop();
     #signal;
     #forward = () => { this.stop(this.#signal?.reason); };
     constructor(gtrid, token, deadline, origin, signal) {
@@ -44,7 +45,6 @@ class Fate {
         this.origin = origin;
         this.#token = token;
         this.#signal = signal;
-        (0, node_events_1.setMaxListeners)(0, this.#stop.signal);
         if (!signal)
             return;
         // Many transactions may share it, as one that is given when the process ends.
@@ -61,7 +61,7 @@ class Fate {
         this.#token = token;
     }
     /** Ends what is under way: given by the caller's signal, or when the transaction is given up. */
-    get signal() { return this.#stop.signal; }
+    get signal() { return this.#stop; }
     stop(reason) { this.#stop.abort(reason); }
     forgetSignal() { this.#signal?.removeEventListener('abort', this.#forward); }
     /** The first failure that dooms it is kept. */

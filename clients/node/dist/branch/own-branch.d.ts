@@ -2,6 +2,7 @@ import type { Finisher, Ticket } from '../generated/messages.js';
 import type { WorkFailure } from '../transport/work-failure.js';
 import { AssentError } from '../values/errors.js';
 import type { OutcomeWord } from '../values/outcome.js';
+import type { Signal } from '../values/signal.js';
 import { type Registered } from './branch-sql.js';
 import { type Held } from './connections.js';
 import type { Fate } from './fate.js';
@@ -10,7 +11,7 @@ import { type Modes } from './guards/sql.js';
 import { OwnVote } from './own-vote.js';
 type State = 'registered' | 'working' | 'prepared' | 'unclear' | 'over';
 /** Called before the first statement. Undefined: the transaction on this connection stays local. */
-export type Register = (branch: OwnBranch) => Promise<Registered | undefined>;
+export type Register = (branch: OwnBranch) => Promise<Registered | undefined> | undefined;
 export declare class OwnBranch {
     #private;
     readonly fate: Fate;
@@ -39,7 +40,7 @@ export declare class OwnBranch {
     /** A closed connection does not count: it may have refused a statement without the guard's knowledge. */
     get unused(): boolean;
     get ticket(): Ticket | undefined;
-    run(sql: string, signal?: AbortSignal): Promise<unknown>;
+    run(sql: string, signal?: Signal): Promise<unknown>;
     /** Only before the first statement. */
     setModes(modes: Modes): void;
     /** Makes the local transaction a branch. `register` may read the session's id. */

@@ -224,9 +224,9 @@ class OwnBranch {
         this.#deadlineTimer ??= (0, timers_js_1.setTimeout)(() => { this.#expire(); }, left + agents_js_1.DEADLINE_SLACK_MS).unref();
     }
     /** False: it has failed, and nothing was begun on the connection. */
-    async #registerLate(register) {
+    async #registerLate(registering) {
         try {
-            const registered = await register(this);
+            const registered = await registering;
             if (registered)
                 this.#adopt(registered);
             return true;
@@ -239,7 +239,8 @@ class OwnBranch {
         }
     }
     async #begin() {
-        if (this.#register && !await this.#registerLate(this.#register))
+        const registering = this.#register?.(this);
+        if (registering && !await this.#registerLate(registering))
             return;
         const { driver, session } = this.held;
         if (this.serializable && this.modes.readOnly) {
@@ -255,7 +256,8 @@ class OwnBranch {
             }
             if (busy)
                 throw (0, connections_js_1.alreadyInTransaction)(this.resource);
-            await this.#checkPrimary();
+            if (this.#sql.given.checkPrimary)
+                await this.#checkPrimary();
             const { mark } = this.#sql.given;
             if (mark && mark !== session.markedBy) {
                 await this.run(mark);
@@ -279,7 +281,7 @@ class OwnBranch {
     async #checkPrimary() {
         const { connection } = this.held.driver;
         const now = timers_js_1.performance.now();
-        if (!this.#sql.given.checkPrimary || now < (nextCheck.get(connection) ?? now))
+        if (now < (nextCheck.get(connection) ?? now))
             return;
         await this.run(this.#sql.given.checkPrimary);
         nextCheck.set(connection, now + CHECK_INTERVAL_MS);

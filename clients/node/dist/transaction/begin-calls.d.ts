@@ -2,6 +2,7 @@ import type { Begun } from '../transport/begun-ahead.js';
 import { type Coordinators } from '../transport/coordinators.js';
 import { type Failure } from '../transport/failure.js';
 import { AssentError } from '../values/errors.js';
+import type { Signal } from '../values/signal.js';
 import type { BeginPlan } from './begin-plan.js';
 export interface Obtained {
     readonly plan: BeginPlan;
@@ -13,7 +14,7 @@ export interface Obtained {
     readonly again: boolean;
 }
 /** Takes a transaction that was begun ahead, or calls Begin. Rejects with an AssentError, or Interrupted. */
-export declare function obtain(plan: BeginPlan, forMs: number, signal: AbortSignal | undefined): Promise<Obtained>;
+export declare function obtain(plan: BeginPlan, forMs: number, signal: Signal | undefined): Promise<Obtained>;
 export declare function beginError(failure: Failure, clientKey?: string): AssentError;
 /** Ends transactions that have done no work. */
 export declare function discard(coordinators: Coordinators, unused: readonly Begun[]): Promise<void>;

@@ -3,6 +3,7 @@ import type { OwnBranches } from '../branch/own-branches.js';
 import { type Acknowledgement, type OnePhase, type Ticket } from '../generated/messages.js';
 import type { Failure } from '../transport/failure.js';
 import { type Outcome } from '../values/outcome.js';
+import type { Signal } from '../values/signal.js';
 import { Deadline } from '../values/time.js';
 import type { State } from './state.js';
 interface CommitCall {
@@ -11,7 +12,7 @@ interface CommitCall {
     readonly acknowledgement?: Acknowledgement;
     /** Default: NEVER, if the transaction could have committed in one phase. */
     readonly localCommit?: 'WANTED' | 'SENT';
-    readonly signal?: AbortSignal;
+    readonly signal?: Signal;
 }
 interface CommitAnswer {
     readonly outcome: Outcome;

@@ -173,11 +173,13 @@ class Enlistments {
     }
     /** A joined service does not receive the outcome. */
     get #finisher() { return this.fate.origin === 'joined' ? 'AGENT' : 'APP'; }
-    #registerLate = async (branch) => {
+    #registerLate = (branch) => this.promotion?.keepsLocal(branch) ? undefined : this.#registerGlobally(branch);
+    async #registerGlobally(branch) {
         const { fate } = this;
         const { resource, held, modes } = branch;
         try {
-            if (await this.promotion?.keepsLocal(branch))
+            await this.promotion?.run();
+            if (this.promotion && modes.readOnly && held.driver.family !== 'custom')
                 return undefined;
             await held.identify(fate.deadline.left, fate.signal);
             const registered = await this.#register(resource, held, this.#finisher, modes);
@@ -187,7 +189,7 @@ class Enlistments {
         catch (error) {
             throw error instanceof time_js_1.Interrupted ? error.reason : error;
         }
-    };
+    }
     async #enlist(resource, source, pool, options) {
         const { fate } = this;
         const held = await this.#take(resource, source, pool);

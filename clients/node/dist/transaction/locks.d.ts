@@ -1,5 +1,6 @@
 import type { Links } from '../branch/links.js';
 import { type LockOwner } from '../generated/messages.js';
+import type { Signal } from '../values/signal.js';
 import type { Draft } from '../wire/codec.js';
 export interface LockOptions {
     /** How long to wait for the lock; at most an hour. Default: 0. */
@@ -10,7 +11,7 @@ export interface LockOptions {
     label?: string;
 }
 /** Returns the fencing token. */
-export declare function acquire(links: Links, name: string, owner: Draft<LockOwner>, options: LockOptions, signal?: AbortSignal, transactionToken?: string): Promise<bigint>;
+export declare function acquire(links: Links, name: string, owner: Draft<LockOwner>, options: LockOptions, signal?: Signal, transactionToken?: string): Promise<bigint>;
 /** A lock of this process. Its lease is renewed in the background until `release`. */
 export declare class NamedLock {
     #private;

@@ -10,8 +10,8 @@ export declare class Promotion {
     /** The gtrid may be revealed. */
     done: boolean;
     constructor(fate: State, links: Links, options: BeginOptions);
-    /** Called before the first statement on a connection. False: it must be enlisted in the global transaction. */
-    keepsLocal(branch: OwnBranch): Promise<boolean>;
+    /** Called before the first statement on a connection. False: that statement needs the promotion. */
+    keepsLocal(branch: OwnBranch): boolean;
     /** Promotes the transaction once. A failure prevents the commit. */
     run(): Promise<void>;
 }

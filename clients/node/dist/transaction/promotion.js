@@ -37,18 +37,12 @@ class Promotion {
         this.links = links;
         this.options = options;
     }
-    /** Called before the first statement on a connection. False: it must be enlisted in the global transaction. */
-    async keepsLocal(branch) {
+    /** Called before the first statement on a connection. False: that statement needs the promotion. */
+    keepsLocal(branch) {
         // The SQL dialect of an OwnConnection is known only to the servers.
-        const known = branch.held.driver.family !== 'custom';
-        if (known && this.links.testMode)
-            return true;
-        if (known && !this.#first && !this.#running) {
-            this.#first = branch;
-            return true;
-        }
-        await this.run();
-        return known && branch.modes.readOnly === true;
+        if (branch.held.driver.family === 'custom')
+            return false;
+        return this.links.testMode || (!this.#running && (this.#first ??= branch) === branch);
     }
     /** Promotes the transaction once. A failure prevents the commit. */
     run() {

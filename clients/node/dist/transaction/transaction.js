@@ -10,6 +10,7 @@ const errors_js_1 = require("../values/errors.js");
 const options_js_1 = require("../values/options.js");
 const rows_js_1 = require("../values/rows.js");
 const scope_js_1 = require("../values/scope.js");
+const time_js_1 = require("../values/time.js");
 const timers_js_1 = require("../values/timers.js");
 const begin_options_js_1 = require("./begin-options.js");
 const commit_hooks_js_1 = require("./commit-hooks.js");
@@ -185,6 +186,11 @@ class Transaction {
         this.#refuseInScope('commit');
         return this.#links.activity.run(this.remainingMs + this.#links.commitForMs, () => this.#commit(options));
     }
+    /** @internal As `commit`, for the task that has run the transaction's function. */
+    commitIn(task, options) {
+        task.deadline = new time_js_1.Deadline(Math.min(this.remainingMs, begin_options_js_1.DEFAULT_TIMEOUT_MS) + this.#links.commitForMs);
+        return this.#commit(options);
+    }
     async #commit(options) {
         if (this.#fate.origin !== 'joined')
             await this.#endWork();
@@ -222,7 +228,8 @@ class Transaction {
     }
     /** @internal For the test mode, in which frameworks commit by themselves. */
     checkMayCommit() {
-        this.#fate.signal.throwIfAborted();
+        if (this.#fate.signal.aborted)
+            throw this.#fate.signal.reason;
         if (this.remainingMs === 0)
             this.#fate.expire();
         this.#fate.checkTakesWork();
@@ -247,7 +254,8 @@ class Transaction {
         const { guards } = this.enlistments;
         await this.#operations.drain();
         for (const guard of guards)
-            await guard.drainStream();
+            if (guard.streams)
+                await guard.drainStream();
         // A framework call that was not awaited reaches its connection only after some microtasks or ticks. The first
         // check precedes any I/O, so that a running statement cannot finish unnoticed.
         for (const turn of [afterTick, timers_js_1.nextTurn]) {

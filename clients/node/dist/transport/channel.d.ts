@@ -1,8 +1,9 @@
+import type { Signal } from '../values/signal.js';
 import type { Draft, Method } from '../wire/codec.js';
 import { type TlsOptions } from './tls.js';
 export interface CallOptions {
     readonly timeoutMs: number;
-    readonly signal?: AbortSignal | undefined;
+    readonly signal?: Signal | undefined;
     /** Go with the call, and are replaced by those of its answer. */
     readonly headers?: Map<string, string> | undefined;
 }

@@ -90,7 +90,7 @@ class Channel {
                         headers.set(name, String(value));
                 });
             }
-            signal?.addEventListener('abort', interrupt, { once: true });
+            signal?.addEventListener('abort', interrupt);
         });
     }
     /** Ends with gRPC's ServiceError, or Interrupted. */
@@ -99,7 +99,7 @@ class Channel {
             throw new time_js_1.Interrupted(signal.reason);
         const call = this.#client.makeServerStreamRequest(method.path, (bytes) => bytes, (bytes) => method.reply.decode(bytes), request, new grpc_js_1.Metadata(), { deadline: Date.now() + timeoutMs });
         const interrupt = () => { call.cancel(); };
-        signal?.addEventListener('abort', interrupt, { once: true });
+        signal?.addEventListener('abort', interrupt);
         try {
             for await (const part of call)
                 yield part;

@@ -1,4 +1,5 @@
 import { type ServiceError } from '@grpc/grpc-js';
+import type { Signal } from '../values/signal.js';
 import { Deadline } from '../values/time.js';
 import type { Draft, Method } from '../wire/codec.js';
 import { type Failure } from './failure.js';
@@ -14,7 +15,7 @@ export interface Patience<Reply> {
     readonly mayRepeat?: (failure: Failure) => boolean;
     /** Otherwise the answer is asked for again. */
     readonly settled?: (reply: Reply) => boolean;
-    readonly signal?: AbortSignal | undefined;
+    readonly signal?: Signal | undefined;
     /** Default: the group of the request's gtrid, or the first. */
     readonly group?: string;
     /** How long the server may wait before it replies. */

@@ -1,5 +1,6 @@
 import type { AbortCause, BranchRefusal, StatementError as StatementErrorMessage } from '../generated/messages.js';
 import { AssentError } from '../values/errors.js';
+import type { Signal } from '../values/signal.js';
 import type { Deadline } from '../values/time.js';
 import { type Failure } from './failure.js';
 export interface WorkFailure {
@@ -11,7 +12,7 @@ export interface WorkFailure {
 export interface Caller {
     readonly gtrid: string;
     readonly deadline: Deadline;
-    readonly signal: AbortSignal;
+    readonly signal: Signal;
 }
 /** Where it happened, for the error. */
 export interface Place {

@@ -1,3 +1,4 @@
+import type { Signal } from './signal.js';
 export declare class Deadline {
     #private;
     constructor(ms: number);
@@ -11,7 +12,7 @@ export declare class Interrupted extends Error {
     constructor(reason: unknown);
 }
 /** Rejects with Interrupted alone. */
-export declare function sleep(ms: number, signal?: AbortSignal): Promise<void>;
+export declare function sleep(ms: number, signal?: Signal): Promise<void>;
 /** Pauses between tries: doubling from 10 ms, with jitter so that many clients don't come back in one
  * wave, and never shorter than the server asked for. */
 export declare class Backoff {
@@ -22,4 +23,4 @@ export declare class Backoff {
 }
 export declare function rethrowInterrupted(error: unknown): never;
 /** Whether `work` settles before the time is up or the signal is aborted. Never rejects. */
-export declare function finishesWithin(work: Promise<unknown>, ms: number, signal?: AbortSignal): Promise<boolean>;
+export declare function finishesWithin(work: Promise<unknown>, ms: number, signal?: Signal): Promise<boolean>;

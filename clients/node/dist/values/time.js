@@ -5,6 +5,7 @@ exports.sleep = sleep;
 exports.rethrowInterrupted = rethrowInterrupted;
 exports.finishesWithin = finishesWithin;
 // Times are counted from now on the monotonic clock; wall time plays no part.
+const patch_js_1 = require("./patch.js");
 const timers_js_1 = require("./timers.js");
 class Deadline {
     #at;
@@ -25,12 +26,9 @@ class Interrupted extends Error {
 exports.Interrupted = Interrupted;
 /** Rejects with Interrupted alone. */
 async function sleep(ms, signal) {
-    try {
-        await (0, timers_js_1.pause)(ms, undefined, { signal });
-    }
-    catch {
-        throw new Interrupted(signal?.reason);
-    }
+    await finishesWithin(new Promise(patch_js_1.ignore), ms, signal);
+    if (signal?.aborted)
+        throw new Interrupted(signal.reason);
 }
 /** Pauses between tries: doubling from 10 ms, with jitter so that many clients don't come back in one
  * wave, and never shorter than the server asked for. */

@@ -34,7 +34,7 @@ var __importStar = (this && this.__importStar) || (function () {
 })();
 var _a;
 Object.defineProperty(exports, "__esModule", { value: true });
-exports.queueMicrotask = exports.nextTick = exports.nextTurn = exports.pause = exports.setImmediate = exports.clearInterval = exports.setInterval = exports.clearTimeout = exports.setTimeout = exports.performance = void 0;
+exports.queueMicrotask = exports.nextTick = exports.nextTurn = exports.setImmediate = exports.clearInterval = exports.setInterval = exports.clearTimeout = exports.setTimeout = exports.performance = void 0;
 // The real clock and timers. A test runner's fake timers replace the globals, and would stall or expire transactions.
 const timers = __importStar(require("node:timers"));
 const promises = __importStar(require("node:timers/promises"));
@@ -42,6 +42,6 @@ const node_vm_1 = require("node:vm");
 var node_perf_hooks_1 = require("node:perf_hooks");
 Object.defineProperty(exports, "performance", { enumerable: true, get: function () { return node_perf_hooks_1.performance; } });
 exports.setTimeout = timers.setTimeout, exports.clearTimeout = timers.clearTimeout, exports.setInterval = timers.setInterval, exports.clearInterval = timers.clearInterval, exports.setImmediate = timers.setImmediate;
-exports.pause = promises.setTimeout, exports.nextTurn = promises.setImmediate;
+exports.nextTurn = promises.setImmediate;
 // No module exports these two. Jest may have faked them before it loads this file, but only in its own context.
 _a = (0, node_vm_1.runInThisContext)('({nextTick: process.nextTick, queueMicrotask})'), exports.nextTick = _a.nextTick, exports.queueMicrotask = _a.queueMicrotask;

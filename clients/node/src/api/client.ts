@@ -173,7 +173,7 @@ export abstract class CoreClient {
         const passes = abortPasses(error) || isTransientError('STATEMENT', error) || tx.causedByTransient(error);
         return {error, passes};
       }
-      await tx.commit({acknowledge: options.acknowledge});
+      await tx.commitIn(task, options);
       return {result};
     } catch (error) {
       // Without a transaction it was a pool that had no connection to lend.

@@ -11,7 +11,8 @@ import {DEADLINE_SLACK_MS} from '../transport/agents.js';
 import {AssentError, invalid} from '../values/errors.js';
 import {takesCallbacks} from '../values/library-internals.js';
 import {can, ignore} from '../values/patch.js';
-import {outside} from '../values/scope.js';
+import {outside, unscoped} from '../values/scope.js';
+import type {Signal} from '../values/signal.js';
 import {finishesWithin} from '../values/time.js';
 import {clearTimeout, setTimeout} from '../values/timers.js';
 import {warn} from '../values/warnings.js';
@@ -50,11 +51,11 @@ export const closedConnections = new WeakSet();
 export const alreadyInTransaction = (resource: string): AssentError =>
   invalid(`the connection for ${resource} is already in a transaction: end that one first, or pass a pool`);
 
-async function leaseFrom(pool: Pool, resource: string, waitMs: number, signal?: AbortSignal): Promise<Lease> {
-  const lease = outside(pool.lease);
-  if (await finishesWithin(lease, waitMs, signal)) return lease;
+async function leaseFrom(pool: Pool, resource: string, waitMs: number, signal?: Signal): Promise<Lease> {
+  const lease = unscoped(pool.lease);
+  if (await finishesWithin(lease, waitMs, signal)) return await lease;
   outside(async () => (await lease).release(false)).catch(ignore);
-  signal?.throwIfAborted();
+  if (signal?.aborted) throw signal.reason;
   throw new AssentError('LIMIT', `the pool for ${resource} had no free connection within ${waitMs} ms: enlarge it, ` +
     'or list the pools in the option connections, which checks out in a fixed order', {resource, retryable: true});
 }
@@ -75,7 +76,7 @@ export function checkConnections(connections: object | undefined): void {
 // How long a statement may still take after its time limit or the caller's signal.
 const GRACE_MS = 1000;
 
-const unresponsive = (signal?: AbortSignal): Error => signal?.aborted ? signal.reason as Error :
+const unresponsive = (signal?: Signal): Error => signal?.aborted ? signal.reason as Error :
   Object.assign(new Error('the database did not respond, and the connection was closed'), {code: 'ETIMEDOUT'});
 
 /** A connection for the time of one transaction. */
@@ -111,7 +112,7 @@ export class Held {
   }
 
   static async take(resource: string, source: Connectable, pool: Pool | undefined, waitMs: number,
-    signal?: AbortSignal, identifies: 'now' | 'later' = 'now'): Promise<Held> {
+    signal?: Signal, identifies: 'now' | 'later' = 'now'): Promise<Held> {
     const lease = pool && await leaseFrom(pool, resource, waitMs, signal);
     const connection = Object(lease?.connection ?? source) as object;
     if (borrowerOf(unwrap(connection)) || enlisted.has(unwrap(connection))) throw alreadyInTransaction(resource);
@@ -142,7 +143,7 @@ export class Held {
   get closed(): boolean { return this.#closed; }
 
   /** Costs one query for each connection, which a local transaction must not pay. */
-  async identify(waitMs: number, signal?: AbortSignal): Promise<void> {
+  async identify(waitMs: number, signal?: Signal): Promise<void> {
     this.session = Session.known(this.driver) ??
       await this.within(() => Session.identify(this.driver), waitMs + DEADLINE_SLACK_MS, signal);
   }
@@ -167,7 +168,7 @@ export class Held {
   }
 
   /** Runs statements of this client. If the database does not respond in time, it closes the connection and throws. */
-  within<T>(send: () => Promise<T>, ms: number, signal?: AbortSignal): Promise<T> {
+  within<T>(send: () => Promise<T>, ms: number, signal?: Signal): Promise<T> {
     // One promise, because AsyncLocalStorage makes each of them expensive.
     return new Promise((resolve, reject) => {
       if (this.#closed) throw unresponsive(signal);
@@ -218,7 +219,7 @@ export class Held {
     // The end of a closed connection may still be reported as an error.
     if (!this.#closed) this.#emitter?.off('error', this.#onError);
     if (!this.lease) return;
-    outside(() => this.lease?.release(this.#closed)).catch((error: unknown) => {
+    unscoped(async () => await this.lease?.release(this.#closed)).catch((error: unknown) => {
       warn('a connection could not be returned to its pool', error);
     });
   }

@@ -3,6 +3,7 @@ import {setMaxListeners} from 'node:events';
 import type {AbortCause, Ticket} from '../generated/messages.js';
 import {AbortedError, AssentError, isAccessDenied, messageOf} from '../values/errors.js';
 import {abortPasses, type Abort} from '../values/outcome.js';
+import {Stop, type Signal} from '../values/signal.js';
 import type {Deadline} from '../values/time.js';
 
 /** How this process came to the transaction. */
@@ -45,7 +46,7 @@ export class Fate {
   #doom: Doom | undefined;
   // Private, so that console.log does not show it.
   #token: string;
-  readonly #stop = new AbortController();
+  readonly #stop = new Stop();
   readonly #signal: AbortSignal | undefined;
   readonly #forward = (): void => { this.stop(this.#signal?.reason); };
 
@@ -53,7 +54,6 @@ export class Fate {
     signal: AbortSignal | undefined) {
     this.#token = token;
     this.#signal = signal;
-    setMaxListeners(0, this.#stop.signal);
     if (!signal) return;
     // Many transactions may share it, as one that is given when the process ends.
     setMaxListeners(0, signal);
@@ -70,7 +70,7 @@ export class Fate {
   }
 
   /** Ends what is under way: given by the caller's signal, or when the transaction is given up. */
-  get signal(): AbortSignal { return this.#stop.signal; }
+  get signal(): Signal { return this.#stop; }
   stop(reason: unknown): void { this.#stop.abort(reason); }
   forgetSignal(): void { this.#signal?.removeEventListener('abort', this.#forward); }
 

@@ -10,6 +10,7 @@ import {DEADLINE_SLACK_MS} from '../transport/agents.js';
 import type {WorkFailure} from '../transport/work-failure.js';
 import {AssentError, invalid} from '../values/errors.js';
 import type {OutcomeWord} from '../values/outcome.js';
+import type {Signal} from '../values/signal.js';
 import {clearTimeout, performance, setTimeout} from '../values/timers.js';
 import {BranchSql, type Registered} from './branch-sql.js';
 import {alreadyInTransaction, type Held} from './connections.js';
@@ -31,7 +32,7 @@ const CHECK_INTERVAL_MS = 1000;
 let nextCheck = new WeakMap<object, number>();
 
 /** Called before the first statement. Undefined: the transaction on this connection stays local. */
-export type Register = (branch: OwnBranch) => Promise<Registered | undefined>;
+export type Register = (branch: OwnBranch) => Promise<Registered | undefined> | undefined;
 
 const NAMES_UNUSABLE = /^114[26]\//;
 
@@ -86,7 +87,7 @@ export class OwnBranch {
     return this.state === 'prepared' ? this.vote?.ticket : undefined;
   }
 
-  run(sql: string, signal?: AbortSignal): Promise<unknown> {
+  run(sql: string, signal?: Signal): Promise<unknown> {
     return this.held.within(() => this.held.driver.run(sql), this.fate.deadline.left + DEADLINE_SLACK_MS, signal);
   }
 
@@ -240,9 +241,9 @@ export class OwnBranch {
   }
 
   /** False: it has failed, and nothing was begun on the connection. */
-  async #registerLate(register: Register): Promise<boolean> {
+  async #registerLate(registering: Promise<Registered | undefined>): Promise<boolean> {
     try {
-      const registered = await register(this);
+      const registered = await registering;
       if (registered) this.#adopt(registered);
       return true;
     } catch (error) {
@@ -254,7 +255,8 @@ export class OwnBranch {
   }
 
   async #begin(): Promise<void> {
-    if (this.#register && !await this.#registerLate(this.#register)) return;
+    const registering = this.#register?.(this);
+    if (registering && !await this.#registerLate(registering)) return;
     const {driver, session} = this.held;
     if (this.serializable && this.modes.readOnly) {
       this.state = 'over';
@@ -268,7 +270,7 @@ export class OwnBranch {
         busy = await isInTransaction((sql) => this.run(sql));
       }
       if (busy) throw alreadyInTransaction(this.resource);
-      await this.#checkPrimary();
+      if (this.#sql.given.checkPrimary) await this.#checkPrimary();
       const {mark} = this.#sql.given;
       if (mark && mark !== session.markedBy) {
         await this.run(mark);
@@ -292,7 +294,7 @@ export class OwnBranch {
   async #checkPrimary(): Promise<void> {
     const {connection} = this.held.driver;
     const now = performance.now();
-    if (!this.#sql.given.checkPrimary || now < (nextCheck.get(connection) ?? now)) return;
+    if (now < (nextCheck.get(connection) ?? now)) return;
     await this.run(this.#sql.given.checkPrimary);
     nextCheck.set(connection, now + CHECK_INTERVAL_MS);
   }

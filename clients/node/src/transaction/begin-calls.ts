@@ -7,6 +7,7 @@ import {isDenied, mayBeginAgain, type Failure} from '../transport/failure.js';
 import {REPORT_FOR_MS, Reports} from '../transport/reports.js';
 import {AssentError, type ErrorCode} from '../values/errors.js';
 import {wordOf} from '../values/outcome.js';
+import type {Signal} from '../values/signal.js';
 import {Deadline} from '../values/time.js';
 import {performance} from '../values/timers.js';
 import type {BeginPlan} from './begin-plan.js';
@@ -26,7 +27,7 @@ export interface Obtained {
 }
 
 /** Takes a transaction that was begun ahead, or calls Begin. Rejects with an AssentError, or Interrupted. */
-export async function obtain(plan: BeginPlan, forMs: number, signal: AbortSignal | undefined): Promise<Obtained> {
+export async function obtain(plan: BeginPlan, forMs: number, signal: Signal | undefined): Promise<Obtained> {
   const {links: {ahead, coordinators}, kind, traceparent} = plan;
   const {begun, again = false} = kind === undefined ? {} : ahead.take(kind);
   if (begun) {
@@ -42,7 +43,7 @@ export async function obtain(plan: BeginPlan, forMs: number, signal: AbortSignal
 }
 
 /** A key whose transaction is alive is waited for. */
-async function callBegin(plan: BeginPlan, giveUp: Deadline, signal: AbortSignal | undefined,
+async function callBegin(plan: BeginPlan, giveUp: Deadline, signal: Signal | undefined,
   headers: Map<string, string> | undefined): Promise<Begun> {
   const {links: {coordinators, reports, attendance}, options: {clientKey}} = plan;
   for (;;) {

@@ -7,6 +7,7 @@ import {groupOf} from '../transport/coordinators.js';
 import type {Failure} from '../transport/failure.js';
 import {messageOf} from '../values/errors.js';
 import {isSettled, readReply, unknownBecause, type Outcome} from '../values/outcome.js';
+import type {Signal} from '../values/signal.js';
 import {Deadline} from '../values/time.js';
 import {performance} from '../values/timers.js';
 import type {State} from './state.js';
@@ -17,7 +18,7 @@ interface CommitCall {
   readonly acknowledgement?: Acknowledgement;
   /** Default: NEVER, if the transaction could have committed in one phase. */
   readonly localCommit?: 'WANTED' | 'SENT';
-  readonly signal?: AbortSignal;
+  readonly signal?: Signal;
 }
 
 interface CommitAnswer {

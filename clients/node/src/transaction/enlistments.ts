@@ -173,11 +173,15 @@ export class Enlistments {
   /** A joined service does not receive the outcome. */
   get #finisher(): Finisher { return this.fate.origin === 'joined' ? 'AGENT' : 'APP'; }
 
-  readonly #registerLate: Register = async (branch) => {
+  readonly #registerLate: Register = (branch) =>
+    this.promotion?.keepsLocal(branch) ? undefined : this.#registerGlobally(branch);
+
+  async #registerGlobally(branch: OwnBranch): Promise<Registered | undefined> {
     const {fate} = this;
     const {resource, held, modes} = branch;
     try {
-      if (await this.promotion?.keepsLocal(branch)) return undefined;
+      await this.promotion?.run();
+      if (this.promotion && modes.readOnly && held.driver.family !== 'custom') return undefined;
       await held.identify(fate.deadline.left, fate.signal);
       const registered = await this.#register(resource, held, this.#finisher, modes as EnlistOptions);
       fate.checkTakesWork();
@@ -185,7 +189,7 @@ export class Enlistments {
     } catch (error) {
       throw error instanceof Interrupted ? error.reason : error;
     }
-  };
+  }
 
   async #enlist(resource: string, source: Connectable, pool: Pool | undefined, options: EnlistOptions):
     Promise<OwnBranch> {

@@ -10,6 +10,7 @@ import type {Answer} from '../transport/coordinators.js';
 import {mayAskAgain, toError, type Failure} from '../transport/failure.js';
 import {AssentError, messageOf} from '../values/errors.js';
 import {readTransaction} from '../values/outcome.js';
+import type {Signal} from '../values/signal.js';
 import {Backoff, Deadline, sleep} from '../values/time.js';
 import {warn} from '../values/warnings.js';
 import type {Draft, Method} from '../wire/codec.js';
@@ -61,7 +62,7 @@ export class JoinCalls {
   }
 
   async #call<Request, Reply>(method: Method<Request, Reply>, request: Draft<Request>, forMs: number,
-    signal?: AbortSignal): Promise<Answer<Reply>> {
+    signal?: Signal): Promise<Answer<Reply>> {
     const {coordinators} = this.links;
     const patience = {giveUp: new Deadline(forMs), mayRepeat, signal};
     const first = await coordinators.call(method, request, patience);

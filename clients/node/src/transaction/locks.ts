@@ -6,6 +6,7 @@ import {deniedWork, isDenied, toError, type Failure} from '../transport/failure.
 import {AssentError, invalid} from '../values/errors.js';
 import {checkMs, checkOptions, type OptionTypes} from '../values/options.js';
 import {ignore} from '../values/patch.js';
+import type {Signal} from '../values/signal.js';
 import {Deadline, rethrowInterrupted} from '../values/time.js';
 import {performance, setTimeout} from '../values/timers.js';
 import type {Draft} from '../wire/codec.js';
@@ -23,7 +24,7 @@ const OPTIONS: OptionTypes<LockOptions> = {waitMs: 'number', shared: 'boolean', 
 
 /** Returns the fencing token. */
 export async function acquire(links: Links, name: string, owner: Draft<LockOwner>, options: LockOptions,
-  signal?: AbortSignal, transactionToken?: string): Promise<bigint> {
+  signal?: Signal, transactionToken?: string): Promise<bigint> {
   checkOptions('lock', options, OPTIONS);
   if (typeof name !== 'string') throw invalid(`the lock's name is of type ${typeof name}: pass a string`);
   const {waitMs = 0, shared, label} = options;

@@ -12,7 +12,8 @@ import {checkNoMore, checkOptions, isArray, type OptionTypes} from '../values/op
 import type {Outcome} from '../values/outcome.js';
 import type {Parameter} from '../values/parameters.js';
 import {readMoreResults, readResult, rowReader, type AnyRow, type Result, type RowStream} from '../values/rows.js';
-import {currentScope, inScope} from '../values/scope.js';
+import {currentScope, inScope, type Task} from '../values/scope.js';
+import {Deadline} from '../values/time.js';
 import {nextTick, nextTurn} from '../values/timers.js';
 import {DEFAULT_TIMEOUT_MS} from './begin-options.js';
 import {CommitHooks} from './commit-hooks.js';
@@ -225,6 +226,12 @@ export class Transaction<Own extends Connections = Connections> {
     return this.#links.activity.run(this.remainingMs + this.#links.commitForMs, () => this.#commit(options));
   }
 
+  /** @internal As `commit`, for the task that has run the transaction's function. */
+  commitIn(task: Task, options: CommitOptions): Promise<Outcome> {
+    task.deadline = new Deadline(Math.min(this.remainingMs, DEFAULT_TIMEOUT_MS) + this.#links.commitForMs);
+    return this.#commit(options);
+  }
+
   async #commit(options: CommitOptions): Promise<Outcome> {
     if (this.#fate.origin !== 'joined') await this.#endWork();
     const outcome = await this.#ending.commit(options).catch((error: unknown) => {
@@ -266,7 +273,7 @@ export class Transaction<Own extends Connections = Connections> {
 
   /** @internal For the test mode, in which frameworks commit by themselves. */
   checkMayCommit(): void {
-    this.#fate.signal.throwIfAborted();
+    if (this.#fate.signal.aborted) throw this.#fate.signal.reason;
     if (this.remainingMs === 0) this.#fate.expire();
     this.#fate.checkTakesWork();
   }
@@ -290,7 +297,7 @@ export class Transaction<Own extends Connections = Connections> {
   async checkWork(): Promise<void> {
     const {guards} = this.enlistments;
     await this.#operations.drain();
-    for (const guard of guards) await guard.drainStream();
+    for (const guard of guards) if (guard.streams) await guard.drainStream();
     // A framework call that was not awaited reaches its connection only after some microtasks or ticks. The first
     // check precedes any I/O, so that a running statement cannot finish unnoticed.
     for (const turn of [afterTick, nextTurn]) {

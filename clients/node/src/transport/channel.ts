@@ -3,6 +3,7 @@ import {Client, connectivityState, Metadata, type ServiceError} from '@grpc/grpc
 import {Offer} from '../generated/messages.js';
 import {invalid} from '../values/errors.js';
 import {ignore} from '../values/patch.js';
+import type {Signal} from '../values/signal.js';
 import {Interrupted} from '../values/time.js';
 import type {Draft, Method} from '../wire/codec.js';
 import {DirectRoute} from './direct/route.js';
@@ -10,7 +11,7 @@ import {channelSecurity, type TlsOptions} from './tls.js';
 
 export interface CallOptions {
   readonly timeoutMs: number;
-  readonly signal?: AbortSignal | undefined;
+  readonly signal?: Signal | undefined;
   /** Go with the call, and are replaced by those of its answer. */
   readonly headers?: Map<string, string> | undefined;
 }
@@ -103,7 +104,7 @@ export class Channel {
           for (const [name, value] of Object.entries(answered.getMap())) headers.set(name, String(value));
         });
       }
-      signal?.addEventListener('abort', interrupt, {once: true});
+      signal?.addEventListener('abort', interrupt);
     });
   }
 
@@ -115,7 +116,7 @@ export class Channel {
       method.path, (bytes: Buffer) => bytes, (bytes) => method.reply.decode(bytes), request,
       new Metadata(), {deadline: Date.now() + timeoutMs});
     const interrupt = (): void => { call.cancel(); };
-    signal?.addEventListener('abort', interrupt, {once: true});
+    signal?.addEventListener('abort', interrupt);
     try {
       for await (const part of call) yield part as Reply;
     } catch (error) {

@@ -2,6 +2,7 @@
 // repeated.
 import {status, type ServiceError} from '@grpc/grpc-js';
 import {invalid} from '../values/errors.js';
+import type {Signal} from '../values/signal.js';
 import {Backoff, Deadline, sleep} from '../values/time.js';
 import type {Draft, Method} from '../wire/codec.js';
 import {Channel, checkEndpoint, encode} from './channel.js';
@@ -35,7 +36,7 @@ export interface Patience<Reply> {
   readonly mayRepeat?: (failure: Failure) => boolean;
   /** Otherwise the answer is asked for again. */
   readonly settled?: (reply: Reply) => boolean;
-  readonly signal?: AbortSignal | undefined;
+  readonly signal?: Signal | undefined;
   /** Default: the group of the request's gtrid, or the first. */
   readonly group?: string;
   /** How long the server may wait before it replies. */

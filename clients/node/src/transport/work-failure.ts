@@ -4,6 +4,7 @@ import {status} from '@grpc/grpc-js';
 import {isRetryable} from '../generated/database-errors.js';
 import type {AbortCause, BranchRefusal, StatementError as StatementErrorMessage} from '../generated/messages.js';
 import {AssentError, StatementError, type ErrorCode} from '../values/errors.js';
+import type {Signal} from '../values/signal.js';
 import type {Deadline} from '../values/time.js';
 import {deniedWork, isDenied, type Failure} from './failure.js';
 
@@ -17,7 +18,7 @@ export interface WorkFailure {
 export interface Caller {
   readonly gtrid: string;
   readonly deadline: Deadline;
-  readonly signal: AbortSignal;
+  readonly signal: Signal;
 }
 
 /** Where it happened, for the error. */

@@ -1,5 +1,7 @@
 // Times are counted from now on the monotonic clock; wall time plays no part.
-import {clearTimeout, pause, performance, setTimeout} from './timers.js';
+import {ignore} from './patch.js';
+import type {Signal} from './signal.js';
+import {clearTimeout, performance, setTimeout} from './timers.js';
 
 export class Deadline {
   readonly #at: number;
@@ -15,12 +17,9 @@ export class Interrupted extends Error {
 }
 
 /** Rejects with Interrupted alone. */
-export async function sleep(ms: number, signal?: AbortSignal): Promise<void> {
-  try {
-    await pause(ms, undefined, {signal});
-  } catch {
-    throw new Interrupted(signal?.reason);
-  }
+export async function sleep(ms: number, signal?: Signal): Promise<void> {
+  await finishesWithin(new Promise(ignore), ms, signal);
+  if (signal?.aborted) throw new Interrupted(signal.reason);
 }
 
 /** Pauses between tries: doubling from 10 ms, with jitter so that many clients don't come back in one
@@ -38,7 +37,7 @@ export class Backoff {
 export function rethrowInterrupted(error: unknown): never { throw error instanceof Interrupted ? error.reason : error; }
 
 /** Whether `work` settles before the time is up or the signal is aborted. Never rejects. */
-export function finishesWithin(work: Promise<unknown>, ms: number, signal?: AbortSignal): Promise<boolean> {
+export function finishesWithin(work: Promise<unknown>, ms: number, signal?: Signal): Promise<boolean> {
   return new Promise((resolve) => {
     const end = (finished: boolean): void => {
       clearTimeout(timer);

@@ -6,7 +6,7 @@ import {runInThisContext} from 'node:vm';
 export {performance} from 'node:perf_hooks';
 
 export const {setTimeout, clearTimeout, setInterval, clearInterval, setImmediate} = timers;
-export const {setTimeout: pause, setImmediate: nextTurn} = promises;
+export const {setImmediate: nextTurn} = promises;
 
 // No module exports these two. Jest may have faked them before it loads this file, but only in its own context.
 export const {nextTick, queueMicrotask} = runInThisContext('({nextTick: process.nextTick, queueMicrotask})') as

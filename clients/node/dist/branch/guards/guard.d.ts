@@ -25,6 +25,7 @@ export declare class Guard {
     get dirty(): boolean;
     /** Begins the branch for its first statement, and throws if that may not run. */
     begin(): Promise<void>;
+    get streams(): boolean;
     get inLocalTransaction(): boolean;
     /** Runs statements of this client between those of the application. */
     interpose(work: () => Promise<void>): Promise<void>;

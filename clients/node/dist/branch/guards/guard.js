@@ -106,11 +106,12 @@ class Guard {
         if (!this.#active)
             throw this.refusal();
     }
+    get streams() { return this.#running?.call.operation.streams === true; }
     get inLocalTransaction() { return this.#locals.open; }
     /** Runs statements of this client between those of the application. */
     async interpose(work) {
         await this.drainStream();
-        if (this.#running?.call.operation.streams) {
+        if (this.streams) {
             throw this.#misuse(`${this.resource}: an open stream or cursor prevents the promotion: await tx.promote() first`);
         }
         return new Promise((resolve, reject) => {
@@ -156,7 +157,7 @@ class Guard {
         this.lost ??= (0, driver_errors_js_1.driverFailure)('the transaction', error, this.#place);
         this.#interrupt(error);
     }
-    get waitsForStream() { return this.#running?.call.operation.streams === true && this.#queue.length > 0; }
+    get waitsForStream() { return this.streams && this.#queue.length > 0; }
     #advance() {
         (0, timers_js_1.clearTimeout)(this.#timer);
         if (this.#queue.length === 0)

@@ -1,4 +1,5 @@
 import { DirectOffer } from '../../generated/messages.js';
+import type { Signal } from '../../values/signal.js';
 import type { Method } from '../../wire/codec.js';
 import { type TlsOptions } from '../tls.js';
 export declare class DirectRoute {
@@ -11,7 +12,7 @@ export declare class DirectRoute {
     constructor(endpoint: string, tls: TlsOptions | undefined, offer: (timeoutMs: number) => Promise<DirectOffer>, onLost: () => void);
     get ready(): boolean;
     /** Undefined: use gRPC. Rejects as a gRPC call does. */
-    call<Reply>(method: Method<unknown, Reply>, request: Buffer, timeoutMs: number, signal?: AbortSignal): Promise<Reply> | undefined;
+    call<Reply>(method: Method<unknown, Reply>, request: Buffer, timeoutMs: number, signal?: Signal): Promise<Reply> | undefined;
     /** A gRPC call has succeeded. `peer` is the address that it used. */
     noteCall(method: Method<unknown, unknown>, peer: string): void;
     close(): void;

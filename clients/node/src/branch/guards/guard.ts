@@ -111,12 +111,14 @@ export class Guard {
     if (!this.#active) throw this.refusal();
   }
 
+  get streams(): boolean { return this.#running?.call.operation.streams === true; }
+
   get inLocalTransaction(): boolean { return this.#locals.open; }
 
   /** Runs statements of this client between those of the application. */
   async interpose(work: () => Promise<void>): Promise<void> {
     await this.drainStream();
-    if (this.#running?.call.operation.streams) {
+    if (this.streams) {
       throw this.#misuse(`${this.resource}: an open stream or cursor prevents the promotion: await tx.promote() first`);
     }
     return new Promise((resolve, reject) => {
@@ -163,7 +165,7 @@ export class Guard {
     this.#interrupt(error);
   }
 
-  get waitsForStream(): boolean { return this.#running?.call.operation.streams === true && this.#queue.length > 0; }
+  get waitsForStream(): boolean { return this.streams && this.#queue.length > 0; }
 
   #advance(): void {
     clearTimeout(this.#timer);

@@ -3,6 +3,7 @@ import type {Socket} from 'node:net';
 import {status} from '@grpc/grpc-js';
 import {DirectError} from '../../generated/messages.js';
 import {isError} from '../../values/errors.js';
+import type {Signal} from '../../values/signal.js';
 import {Interrupted} from '../../values/time.js';
 import {clearInterval, clearTimeout, setInterval, setTimeout} from '../../values/timers.js';
 import {serviceError} from '../failure.js';
@@ -37,7 +38,7 @@ export class DirectConnection {
   }
 
   /** Returns the reply's payload. Rejects with gRPC's ServiceError, or Interrupted. */
-  call(kind: number, payload: Buffer, timeoutMs: number, signal?: AbortSignal): Promise<Buffer> {
+  call(kind: number, payload: Buffer, timeoutMs: number, signal?: Signal): Promise<Buffer> {
     return new Promise((resolve, reject) => {
       if (signal?.aborted) throw new Interrupted(signal.reason);
       const id = this.#nextId++;

@@ -7,6 +7,7 @@ import {status} from '@grpc/grpc-js';
 import {ClientAnswer, ClientCall, DirectOffer, ErrorDetail} from '../../generated/messages.js';
 import {ignore} from '../../values/patch.js';
 import {unscoped} from '../../values/scope.js';
+import type {Signal} from '../../values/signal.js';
 import {Deadline} from '../../values/time.js';
 import type {Method} from '../../wire/codec.js';
 import {serviceError} from '../failure.js';
@@ -40,7 +41,7 @@ export class DirectRoute {
   get ready(): boolean { return this.#ready !== undefined; }
 
   /** Undefined: use gRPC. Rejects as a gRPC call does. */
-  call<Reply>(method: Method<unknown, Reply>, request: Buffer, timeoutMs: number, signal?: AbortSignal):
+  call<Reply>(method: Method<unknown, Reply>, request: Buffer, timeoutMs: number, signal?: Signal):
     Promise<Reply> | undefined {
     const field = FIELDS[method.name];
     if (!field || request.length > REQUEST_BYTES_MAX) return undefined;
