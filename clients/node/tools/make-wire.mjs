@@ -5,7 +5,8 @@ import {fileURLToPath} from 'node:url';
 import protobuf from 'protobufjs';
 
 const CALLS = {
-  TransactionService: ['Begin', 'Commit', 'Rollback', 'Get', 'ReportFinished', 'Attend', 'StartJoin', 'FinishJoin'],
+  TransactionService: ['Begin', 'Commit', 'Rollback', 'Get', 'ReportFinished', 'Attend', 'StartJoin', 'FinishJoin',
+    'AwaitJoin', 'AddBranch'],
   BranchService: ['Open', 'Execute', 'ExecuteStream', 'Enlist'],
   AdminService: ['GetStatus', 'Ask'],
   LockService: ['AcquireLock', 'ReleaseLock', 'RenewLease'],

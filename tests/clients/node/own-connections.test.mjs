@@ -115,7 +115,7 @@ test('by hand, a commit can be asked again and then ends the branches', async ()
   assert.deepEqual(my.ran, ['START', 'END', 'PREPARE', 'COMMIT']);
 });
 
-test('who joined prepares, and leaves the end to the agent', async () => {
+test('with an older leader, a join prepares and leaves the end to the agent', async () => {
   const {client, leader, worker} = await house();
   const connections = {pg: connection(), my: connection()};
   await client.join(`g1;remaining-ms=${HANG_TIMEOUT_MS}`, () => 0, {connections});
@@ -123,7 +123,7 @@ test('who joined prepares, and leaves the end to the agent', async () => {
   assert.deepEqual(connections.my.ran, ['START', 'END', 'PREPARE', 'closed']);
   assert.deepEqual(worker.calls.map(([name, {appHeld}]) => [name, appHeld.finisher]),
     [['Enlist', 'FINISHER_AGENT'], ['Enlist', 'FINISHER_AGENT']]);
-  assert.deepEqual(leader.names(), ['StartJoin', 'FinishJoin']);
+  assert.deepEqual(leader.names(), ['StartJoin', 'AddBranch', 'FinishJoin']);
 });
 
 // As mysql2's and pg's pools look from outside.

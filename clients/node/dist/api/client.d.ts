@@ -61,7 +61,7 @@ export declare abstract class CoreClient {
     /** Returns the outcome of any process's transaction, without changing it. A transaction whose Commit never reached
      * the coordinator is ABORTED at its deadline. */
     outcomeOf(gtrid: string, options?: OutcomeOptions): Promise<Outcome>;
-    /** Refuses new work, waits for running transactions, joins and their hooks, releases the named locks, and
+    /** Refuses new work, waits for running transactions, joins, held sessions and hooks, releases the named locks, and
      * disconnects. Called from a transaction's function, it disconnects after that transaction has ended. */
     close(): Promise<void>;
 }

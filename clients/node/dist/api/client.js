@@ -177,12 +177,13 @@ class CoreClient {
             throw error instanceof time_js_1.Interrupted ? error.reason : error;
         }
     }
-    /** Refuses new work, waits for running transactions, joins and their hooks, releases the named locks, and
+    /** Refuses new work, waits for running transactions, joins, held sessions and hooks, releases the named locks, and
      * disconnects. Called from a transaction's function, it disconnects after that transaction has ended. */
     close() { return this.#links.activity.close(() => this.#disconnect()); }
     async #disconnect() {
-        const { agents, attendance, coordinators, locks, reports } = this.#links;
-        await (0, time_js_1.finishesWithin)(Promise.allSettled([...locks].map((lock) => lock.release())), CLOSE_WAIT_MS);
+        const { agents, attendance, coordinators, holding, locks, reports } = this.#links;
+        const releasing = [...holding.running, ...[...locks].map((lock) => lock.release())];
+        await (0, time_js_1.finishesWithin)(Promise.allSettled(releasing), CLOSE_WAIT_MS);
         await reports.close();
         await attendance.leave();
         agents.close();

@@ -23,6 +23,11 @@ export interface ClientOptions {
     localFirst?: boolean;
     /** How long a promotion waits for a leader, while its transaction holds a connection and locks. Default: 2 s. */
     promoteForMs?: number;
+    /** How many pooled connections joins may keep until the decision, to finish their own branches. 0: agents finish
+     * all of them. Default: 64. */
+    heldSessionsMax?: number;
+    /** How long a join keeps such a connection before it leaves the branch to the agent. Default: 2 s. */
+    holdForMs?: number;
     /** For unit tests without a cluster: the databases commit one after another, which is not atomic. */
     testMode?: boolean;
 }

@@ -11,6 +11,7 @@ const agents_js_1 = require("../transport/agents.js");
 const attendance_js_1 = require("../transport/attendance.js");
 const begun_ahead_js_1 = require("../transport/begun-ahead.js");
 const coordinators_js_1 = require("../transport/coordinators.js");
+const newer_calls_js_1 = require("../transport/newer-calls.js");
 const reports_js_1 = require("../transport/reports.js");
 const tls_js_1 = require("../transport/tls.js");
 const activity_js_1 = require("../values/activity.js");
@@ -23,6 +24,7 @@ const TRY_TIMEOUT_MS = 20_000;
 const CLIENT_OPTIONS = {
     coordinators: 'any', agents: 'any', tls: 'any', dates: 'any', beginForMs: 'any', commitForMs: 'any',
     executeForMs: 'any', onePhase: 'boolean', localFirst: 'boolean', promoteForMs: 'any', testMode: 'boolean',
+    heldSessionsMax: 'number', holdForMs: 'any',
 };
 /** @internal */
 function connect(options, poolOf) {
@@ -30,6 +32,10 @@ function connect(options, poolOf) {
     const { coordinators: nodes, agents, tls, dates = 'local', testMode = false } = options;
     if (!['local', 'utc', 'text'].includes(dates)) {
         throw (0, errors_js_1.invalid)(`dates is ${JSON.stringify(dates)}: pass 'local', 'utc' or 'text'`);
+    }
+    const heldMax = options.heldSessionsMax ?? 64;
+    if (!(Number.isInteger(heldMax) && heldMax >= 0)) {
+        throw (0, errors_js_1.invalid)(`heldSessionsMax is ${heldMax}: pass a count, such as 64`);
     }
     const ms = (name, byDefault) => {
         const value = options[name] ?? byDefault;
@@ -48,6 +54,7 @@ function connect(options, poolOf) {
         (0, warnings_js_1.warn)('Assent is in test mode: transactions commit one database after another, and are not atomic');
     return {
         coordinators,
+        newer: new newer_calls_js_1.NewerCalls(coordinators),
         agents: new agents_js_1.Agents(agents, agentTls, ms('executeForMs', 5000), new agent_directory_js_1.AgentDirectory(coordinators, (0, addresses_js_1.defaultAgent)(agents))),
         kinds: new links_js_1.Kinds(coordinators),
         reports,
@@ -55,6 +62,7 @@ function connect(options, poolOf) {
         attendance: new attendance_js_1.Attendance(coordinators.tls, (leaving) => Promise.all(coordinators.groups.map((group) => coordinators.call(messages_js_1.ReportFinished, { leaving }, { giveUp: new time_js_1.Deadline(reports_js_1.REPORT_FOR_MS), group }))), () => Promise.all([reports.flush(), ahead.discardAll()])),
         locks: new Set(),
         activity: new activity_js_1.Activity(),
+        holding: { max: heldMax, ms: ms('holdForMs', 2000), branches: new Set(), running: new Set() },
         attached: new Set(),
         poolOf,
         dates,

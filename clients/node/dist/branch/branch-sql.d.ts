@@ -1,15 +1,16 @@
 import type { Driver } from '../drivers/driver.js';
-import { BranchStatements, type BranchSteps } from '../generated/messages.js';
+import { BranchStatements, type BranchSteps, type Finisher } from '../generated/messages.js';
 import type { Modes } from './guards/sql.js';
 export interface Registered {
     readonly gid: string;
     readonly kind: string;
     /** MariaDB and MySQL: the XA name of a transaction that has begun as a local one. */
     readonly localName?: string;
+    /** Default: APP. */
+    readonly finisher?: Finisher;
     readonly statements?: BranchStatements | undefined;
 }
 export declare class BranchSql {
-    #private;
     readonly family: Driver['family'];
     readonly given: BranchStatements;
     readonly steps: BranchSteps;
@@ -24,4 +25,6 @@ export declare class BranchSql {
     isOtherSession(error: unknown): boolean;
     /** A check has found that a local COMMIT or ROLLBACK ended the branch. */
     wasEnded(error: unknown): boolean;
+    /** pg sends several statements in one round trip. */
+    combine(statements: readonly string[]): readonly string[];
 }

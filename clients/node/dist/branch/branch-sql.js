@@ -27,12 +27,12 @@ class BranchSql {
         const modes = [isolation && `ISOLATION LEVEL ${isolation}`, readOnly ? 'READ ONLY' :
                 readOnly === false && 'READ WRITE', deferrable && 'DEFERRABLE'].filter(Boolean).join(', ');
         const set = modes && !serializable ? `SET TRANSACTION ${modes}` : '';
-        return this.#combine([...this.postgres ? [...begin, set] : [set, ...begin], marker, commitTrace, ...tag]);
+        return this.combine([...this.postgres ? [...begin, set] : [set, ...begin], marker, commitTrace, ...tag]);
     }
     /** The last text is the one that prepares. */
     prepare() {
         const { given: { mark, prepare, checkPrimary }, steps: { markerCheck, tiedToSession } } = this;
-        return this.#combine(mark ? prepare :
+        return this.combine(mark ? prepare :
             [markerCheck, ...prepare.slice(0, -1), tiedToSession ? checkPrimary : '', ...prepare.slice(-1)]);
     }
     /** A check has found that the session or its transaction is not the enlisted one. */
@@ -42,7 +42,7 @@ class BranchSql {
         return hasToken(error, this.steps.endedToken) || (this.postgres && this.isOtherSession(error));
     }
     /** pg sends several statements in one round trip. */
-    #combine(statements) {
+    combine(statements) {
         const needed = statements.filter(Boolean);
         return this.family === 'pg' ? [needed.join('; ')] : needed;
     }

@@ -2,12 +2,22 @@ import type { Agents } from '../transport/agents.js';
 import type { Attendance } from '../transport/attendance.js';
 import type { BegunAhead } from '../transport/begun-ahead.js';
 import type { Coordinators } from '../transport/coordinators.js';
+import type { NewerCalls } from '../transport/newer-calls.js';
 import type { Reports } from '../transport/reports.js';
 import type { Activity } from '../values/activity.js';
 import type { DateForm } from '../values/dates.js';
 import type { PoolOf } from './pool.js';
+/** The sessions that joins keep until the decision. */
+export interface Holding {
+    readonly max: number;
+    readonly ms: number;
+    readonly branches: Set<object>;
+    /** One for each join. It resolves when the leader was told that its branches are finished or released. */
+    readonly running: Set<Promise<void>>;
+}
 export interface Links {
     readonly coordinators: Coordinators;
+    readonly newer: NewerCalls;
     readonly agents: Agents;
     readonly kinds: Kinds;
     readonly reports: Reports;
@@ -18,6 +28,7 @@ export interface Links {
         release(): Promise<void>;
     }>;
     readonly activity: Activity;
+    readonly holding: Holding;
     /** The resources of `client.attach`. */
     readonly attached: Set<string>;
     readonly poolOf: PoolOf;

@@ -17,18 +17,20 @@ export declare class OwnBranch {
     readonly fate: Fate;
     readonly resource: string;
     readonly held: Held;
-    readonly finisher: Finisher;
     modes: Modes;
     state: State;
     failure: WorkFailure | undefined;
     isolation: string | undefined;
     /** The driver's error for COMMIT, or for the PREPARE that has replaced it. */
     commitError: unknown;
+    /** The driver's error for the statement that was to finish the prepared branch. */
+    finishError: unknown;
     native: boolean;
     vote: OwnVote | undefined;
     branch: Registered;
     readonly guard: Guard;
-    constructor(fate: Fate, resource: string, branch: Registered | Register, held: Held, finisher: Finisher, modes?: Modes);
+    constructor(fate: Fate, resource: string, branch: Registered | Register, held: Held, modes?: Modes);
+    get finisher(): Finisher;
     get postgres(): boolean;
     /** No coordinator knows it. */
     get local(): boolean;

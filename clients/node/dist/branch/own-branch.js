@@ -23,13 +23,14 @@ class OwnBranch {
     fate;
     resource;
     held;
-    finisher;
     modes;
     state = 'registered';
     failure;
     isolation;
     /** The driver's error for COMMIT, or for the PREPARE that has replaced it. */
     commitError;
+    /** The driver's error for the statement that was to finish the prepared branch. */
+    finishError;
     native = false;
     vote;
     branch;
@@ -37,17 +38,18 @@ class OwnBranch {
     #register;
     #sql;
     #spoiled = false;
+    /** The statement that has marked the session at the promotion. On PostgreSQL, a rollback would undo it. */
+    #tentativeMark = '';
     #deadlineTimer;
     #stopping;
     /** The steps that begin, prepare and abandon the branch never overlap. */
     #lastStep = Promise.resolve();
     #onSignal = () => { if (!this.fate.ended)
         void this.#stopWork(); };
-    constructor(fate, resource, branch, held, finisher, modes = {}) {
+    constructor(fate, resource, branch, held, modes = {}) {
         this.fate = fate;
         this.resource = resource;
         this.held = held;
-        this.finisher = finisher;
         this.modes = modes;
         if (typeof branch === 'function')
             this.#register = branch;
@@ -56,6 +58,7 @@ class OwnBranch {
         this.guard = new guard_js_1.Guard(resource, fate, this);
         fate.signal.addEventListener('abort', this.#onSignal);
     }
+    get finisher() { return this.branch.finisher ?? 'APP'; }
     get postgres() { return this.#sql.postgres; }
     /** No coordinator knows it. */
     get local() { return this.#register !== undefined && this.branch.gid === ''; }
@@ -109,8 +112,15 @@ class OwnBranch {
             if (!registered || steps.length === 0) {
                 throw new errors_js_1.AssentError('UNSUPPORTED', 'the coordinator is too old to promote a local transaction: upgrade it', { gtrid: this.fate.gtrid });
             }
+            const { session } = this.held;
+            const mark = registered.statements?.mark ?? '';
+            if (mark && mark !== session.markedBy) {
+                session.noteMarked('');
+                this.#tentativeMark = mark;
+            }
             let rows;
-            for (const sql of steps) {
+            const earlier = this.#sql.combine([this.#tentativeMark, ...steps.slice(0, -1)]).filter(Boolean);
+            for (const sql of [...earlier, ...steps.slice(-1)]) {
                 this.fate.checkTakesWork();
                 rows = await this.run(sql, this.fate.signal).catch(failed);
             }
@@ -306,6 +316,8 @@ class OwnBranch {
                 rows = await this.run(sql, this.fate.signal);
             }
             this.state = 'prepared';
+            if (votes && this.#tentativeMark)
+                this.held.session.noteMarked(this.#tentativeMark);
             if (votes)
                 this.vote?.read(rows);
         }
@@ -415,6 +427,8 @@ class OwnBranch {
             const missing = (0, driver_errors_js_1.hasCondition)('BRANCH_MISSING', 'FINISH', error);
             // MySQL detaches a prepared branch, so the agent may roll it back first. The session is then clean.
             this.#spoiled ||= outcome === 'COMMITTED' || !missing;
+            if (!missing)
+                this.finishError = error;
             const rolledBack = (0, driver_errors_js_1.hasCondition)('PREPARED_ROLLED_BACK', 'FINISH', error);
             // An OwnConnection may replace the database's code and text.
             const unexplained = this.held.driver.family === 'custom' && !(0, driver_errors_js_1.hasTransientCause)('FINISH', error);

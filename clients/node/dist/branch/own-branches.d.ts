@@ -5,7 +5,10 @@ import type { OutcomeWord } from '../values/outcome.js';
 import type { OwnBranch } from './own-branch.js';
 export declare class OwnBranches {
     #private;
+    get all(): readonly OwnBranch[];
     add(branch: OwnBranch): void;
+    /** Moves these branches to a new set. */
+    take(which: (branch: OwnBranch) => boolean | undefined): OwnBranches;
     /** The failed statement that explains why the function threw. */
     failureBehind(thrown: unknown, joined: boolean): AssentError | undefined;
     /** The branch that the application has used, if there is exactly one. */

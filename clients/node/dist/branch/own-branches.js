@@ -5,7 +5,15 @@ exports.OwnBranches = void 0;
 const driver_errors_js_1 = require("../drivers/driver-errors.js");
 class OwnBranches {
     #all = [];
+    get all() { return this.#all; }
     add(branch) { this.#all.push(branch); }
+    /** Moves these branches to a new set. */
+    take(which) {
+        const taken = new OwnBranches();
+        for (const branch of this.#all.splice(0))
+            (which(branch) ? taken : this).add(branch);
+        return taken;
+    }
     /** The failed statement that explains why the function threw. */
     failureBehind(thrown, joined) {
         const guards = this.#all.map(({ guard }) => guard);

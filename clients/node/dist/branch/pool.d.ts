@@ -21,6 +21,8 @@ export interface Pool {
     }>;
     /** Checks out a real connection. */
     readonly lease: () => Promise<Lease>;
+    /** Whether a checkout is waiting for a connection that is in use. */
+    readonly isExhausted: () => boolean;
     /** The default level that the framework is configured with. */
     readonly isolation?: string | undefined;
 }

@@ -19,9 +19,9 @@ export declare class Session {
     private constructor();
     static known(driver: Driver): Session | undefined;
     static identify(driver: Driver): Promise<Session>;
-    /** For Enlist. */
+    /** For a branch whose agent votes. */
     describe(finisher: Finisher): AppHeld;
-    /** For Begin, whose branches can vote for themselves. */
+    /** For a branch that can vote for itself. */
     describeVoter(): AppHeld;
     loseMark(): void;
     noteMarked(sql: string): void;

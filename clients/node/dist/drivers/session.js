@@ -57,14 +57,14 @@ class Session {
         sessions.set(driver.connection, session);
         return session;
     }
-    /** For Enlist. */
+    /** For a branch whose agent votes. */
     describe(finisher) {
         const ageMs = Math.min(Math.floor(timers_js_1.performance.now() - this.since), 2 ** 32 - 1);
         return {
             connectionId: this.id, finisher, ageMs, mark: '', tells: false, plans: false, promoted: false, localName: '',
         };
     }
-    /** For Begin, whose branches can vote for themselves. */
+    /** For a branch that can vote for itself. */
     describeVoter() { return { ...this.describe('APP'), mark: this.mark, tells: this.mark !== '' }; }
     loseMark() {
         this.mark = ++this.#losses < LOSSES_MAX ? (0, node_crypto_1.randomUUID)() : '';

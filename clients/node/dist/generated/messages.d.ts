@@ -414,6 +414,8 @@ export declare const AttendReply: Message<AttendReply>;
 export declare const Attend: Method<AttendRequest, AttendReply>;
 export declare const StartJoin: Method<StartJoinRequest, StartJoinReply>;
 export declare const FinishJoin: Method<FinishJoinRequest, FinishJoinReply>;
+export declare const AwaitJoin: Method<AwaitJoinRequest, AwaitJoinReply>;
+export declare const AddBranch: Method<AddBranchRequest, AddBranchReply>;
 export declare const IsolationLevelNames: readonly ["UNSPECIFIED", "READ_COMMITTED", "REPEATABLE_READ", "SERIALIZABLE"];
 export type IsolationLevel = (typeof IsolationLevelNames)[number];
 export interface Value {

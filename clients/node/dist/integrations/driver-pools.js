@@ -28,11 +28,19 @@ function route(pool, method, shared) {
             (0, patch_js_1.callBack)(borrowed.then((handle) => [handle, handle.release]), callback, undefined, patch_js_1.ignore);
             return undefined;
         }
+        const endWait = shared.waiters.add();
         // Unbound, a waiting checkout would be served in the scope of whoever releases a connection.
         const served = node_async_hooks_1.AsyncResource.bind((error, connection, ...rest) => {
+            endWait();
             callback(error, connection && shared.watch(connection), ...rest);
         });
-        return (0, scope_js_1.unscoped)(() => original(served));
+        try {
+            return (0, scope_js_1.unscoped)(() => original(served));
+        }
+        catch (error) {
+            endWait();
+            throw error;
+        }
     });
     return shared;
 }
@@ -89,8 +97,9 @@ function shareMysqlPool(pool, callbacks) {
     const bound = pool.getConnection.bind(pool);
     const get = callbacks ? (0, node_util_1.promisify)(bound) : bound;
     routeRelease(pool, 'releaseConnection');
-    return route(pool, 'getConnection', new shared_pool_js_1.SharedPool(async () => {
-        const connection = await get();
+    const shared = new shared_pool_js_1.SharedPool(async () => {
+        const connection = await shared.waitFor(get);
         return { connection, release: () => { releaseToMysqlPool(connection); } };
-    }));
+    });
+    return route(pool, 'getConnection', shared);
 }

@@ -6,6 +6,7 @@ const drivers_js_1 = require("../drivers/drivers.js");
 const handle_js_1 = require("../drivers/handle.js");
 const errors_js_1 = require("../values/errors.js");
 const scope_js_1 = require("../values/scope.js");
+const waiters_js_1 = require("./waiters.js");
 const transactions = new WeakMap();
 /** The transaction in which a pool lent this connection, if any. */
 const transactionOf = (connection) => transactions.get(connection);
@@ -14,6 +15,8 @@ class SharedPool {
     lease;
     isolation;
     attachments = new Map();
+    waiters = new waiters_js_1.Waiters();
+    isExhausted = () => this.waiters.exhausted;
     constructor(lease, isolation) {
         this.lease = lease;
         this.isolation = isolation;
@@ -36,7 +39,17 @@ class SharedPool {
     }
     /** As `borrow`, but uses the pool's own method outside a transaction. */
     async checkOut(original) {
-        return this.borrow() ?? this.watch(await (0, scope_js_1.unscoped)(original));
+        return this.borrow() ?? this.watch(await this.waitFor(original));
+    }
+    /** Calls the pool's own method for a checkout. */
+    async waitFor(original) {
+        const served = this.waiters.add();
+        try {
+            return await (0, scope_js_1.unscoped)(original);
+        }
+        finally {
+            served();
+        }
     }
     /** Makes a connection that is lent outside a transaction refuse statements from inside one. */
     watch(connection) {

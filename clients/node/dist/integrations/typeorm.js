@@ -52,7 +52,7 @@ function shareTypeorm(source) {
             const handle = await shared.borrow();
             if (handle)
                 return options.type === 'postgres' ? [handle, handle.release] : handle;
-            const obtained = await (0, scope_js_1.unscoped)(original);
+            const obtained = await shared.waitFor(original);
             shared.watch(connectionIn(obtained));
             return obtained;
         });

@@ -15,7 +15,7 @@ function putBack({ plan: { kind, links: { ahead } }, begun }) {
     else
         ahead.discard([begun]).catch(patch_js_1.ignore);
 }
-/** Returns the connection's branch. Undefined: the transaction is unchanged, and the agent must enlist it. */
+/** Returns the connection's branch. Undefined: the transaction is unchanged, and the branch must be added to it. */
 async function beginAgain(fate, resource, held) {
     const { obtained: first, deadline: { left } } = fate;
     if (!first || !isUntouched(fate))
@@ -27,7 +27,7 @@ async function beginAgain(fate, resource, held) {
         return undefined;
     const timeoutMs = first.remainingMs - left > LATE_MAX_MS ? left : options.timeoutMs;
     const plan = new begin_plan_js_1.BeginPlan(links, { ...options, timeoutMs }, new Map([[resource, held]]));
-    // Enlist meets the same problem, and reports it as a failure of this transaction.
+    // AddBranch meets the same problem, and reports it as a failure of this transaction.
     const second = await (0, begin_calls_js_1.obtain)(plan, Math.min(links.beginForMs, left), fate.signal).catch(patch_js_1.ignore);
     if (!second)
         return undefined;

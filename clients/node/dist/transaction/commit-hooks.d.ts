@@ -1,11 +1,13 @@
 import type { Fate } from '../branch/fate.js';
 import type { Links } from '../branch/links.js';
+import { type AwaitJoinReply } from '../generated/messages.js';
 import { type OutcomeSource } from '../values/scope.js';
 export declare class CommitHooks implements OutcomeSource {
     #private;
     readonly fate: Fate;
     readonly links: Links;
     constructor(fate: Fate, links: Links);
+    get waiting(): boolean;
     add(hook: () => unknown): void;
     /** `otherwise` is called if polling does not find a commit. */
     addFirst(hook: () => unknown, otherwise: () => void): void;
@@ -14,6 +16,6 @@ export declare class CommitHooks implements OutcomeSource {
     /** Called after an attempt to end the transaction. Without polling, the hooks that have not run never will. */
     close(): void;
     run(): Promise<void>;
-    /** Polls for the outcome in the background, for a process that has not received it. */
-    runWhenCommitted(): void;
+    /** Waits for the outcome in the background, for a process that has not received it. Without `decision` it polls. */
+    runWhenCommitted(decision?: Promise<AwaitJoinReply | undefined>): void;
 }

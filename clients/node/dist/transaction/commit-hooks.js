@@ -3,6 +3,7 @@ Object.defineProperty(exports, "__esModule", { value: true });
 exports.CommitHooks = void 0;
 const messages_js_1 = require("../generated/messages.js");
 const errors_js_1 = require("../values/errors.js");
+const outcome_js_1 = require("../values/outcome.js");
 const patch_js_1 = require("../values/patch.js");
 const scope_js_1 = require("../values/scope.js");
 const time_js_1 = require("../values/time.js");
@@ -21,6 +22,7 @@ class CommitHooks {
         this.fate = fate;
         this.links = links;
     }
+    get waiting() { return this.#hooks.length > 0; }
     add(hook) { this.#hooks.push(hook); }
     /** `otherwise` is called if polling does not find a commit. */
     addFirst(hook, otherwise) {
@@ -60,40 +62,46 @@ class CommitHooks {
             });
         }
     }
-    /** Polls for the outcome in the background, for a process that has not received it. */
-    runWhenCommitted() {
-        if (this.#hooks.length === 0)
+    /** Waits for the outcome in the background, for a process that has not received it. Without `decision` it polls. */
+    runWhenCommitted(decision) {
+        if (!this.waiting)
             return;
         this.#polling = true;
-        this.links.activity.poll(this.#poll()).catch((error) => {
+        this.links.activity.poll(this.#poll(decision)).catch((error) => {
             (0, warnings_js_1.warn)(`transaction ${this.fate.gtrid} is not known to have committed: its after-commit hooks did not run`, error);
         }).finally(() => {
             this.#otherwise();
             this.#outcome?.resolve(false);
         });
     }
-    async #poll() {
+    async #poll(decision) {
         const { fate: { gtrid, deadline }, links } = this;
-        const signal = links.activity.closed;
         const giveUp = new time_js_1.Deadline(deadline.left + links.commitForMs);
-        // Hooks may read what was written, so they wait until the databases have applied the commit.
-        const settled = (reply) => {
-            const known = (0, verdict_js_1.verdictIn)(reply, this.fate);
-            return known !== undefined && (known.heuristic || known.pending.length === 0 || giveUp.left === 0);
-        };
-        const { reply, failure } = await links.coordinators.call(messages_js_1.Get, (0, verdict_js_1.verdictRequest)(this.fate), { giveUp, settled, signal })
-            .catch(time_js_1.rethrowInterrupted);
-        if (failure)
-            throw new Error(failure.message);
-        const known = (0, verdict_js_1.verdictIn)(reply, this.fate);
-        if (known?.heuristic)
+        const told = await decision;
+        const known = told?.outcome === 'ABORTED' ? (0, outcome_js_1.readReply)(told) : await this.#awaitApplied(giveUp);
+        if (told?.heuristic || known?.heuristic)
             throw (0, errors_js_1.heuristicOutcome)(gtrid);
-        if (known?.abort?.reason === 'PRESUMED') {
+        // Get presumes an abort for a commit without writes.
+        if (told?.outcome === 'COMMITTED' || known?.outcome === 'COMMITTED') {
+            await links.activity.run(links.commitForMs, () => this.run());
+        }
+        else if (known?.abort?.reason === 'PRESUMED') {
             (0, warnings_js_1.warn)(`transaction ${gtrid} is not on record, as after a commit without writes: ` +
                 'its after-commit hooks did not run');
         }
-        if (known?.outcome === 'COMMITTED')
-            await links.activity.run(links.commitForMs, () => this.run());
+    }
+    /** Hooks may read what any service has written, so they wait until all databases have applied the commit. */
+    async #awaitApplied(giveUp) {
+        const { fate, links: { activity: { closed: signal }, coordinators } } = this;
+        const settled = (reply) => {
+            const known = (0, verdict_js_1.verdictIn)(reply, fate);
+            return known !== undefined && (known.heuristic || known.pending.length === 0 || giveUp.left === 0);
+        };
+        const { reply, failure } = await coordinators.call(messages_js_1.Get, (0, verdict_js_1.verdictRequest)(fate), { giveUp, settled, signal })
+            .catch(time_js_1.rethrowInterrupted);
+        if (failure)
+            throw new Error(failure.message);
+        return (0, verdict_js_1.verdictIn)(reply, fate);
     }
 }
 exports.CommitHooks = CommitHooks;

@@ -1,6 +1,7 @@
 import type { Links } from '../branch/links.js';
 import type { OwnBranches } from '../branch/own-branches.js';
 import { type Outcome } from '../values/outcome.js';
+import { HeldJoin } from './held-join.js';
 import type { JoinCalls, JoinResult } from './join-calls.js';
 import type { State } from './state.js';
 export interface CommitOptions {
@@ -15,6 +16,8 @@ export declare class Ending {
     readonly links: Links;
     readonly own: OwnBranches;
     readonly join?: JoinCalls | undefined;
+    /** Set by `leave`. It then has the branches that outlast the join, and the caller must call its `follow`. */
+    held: HeldJoin | undefined;
     /** `join` is set if the coordinator tracks this join. */
     constructor(fate: State, links: Links, own: OwnBranches, join?: JoinCalls | undefined);
     /** Calls that come while one is under way share its answer. */

@@ -10,6 +10,7 @@ const patch_js_1 = require("../values/patch.js");
 const time_js_1 = require("../values/time.js");
 const warnings_js_1 = require("../values/warnings.js");
 const ending_calls_js_1 = require("./ending-calls.js");
+const held_join_js_1 = require("./held-join.js");
 const local_ending_js_1 = require("./local-ending.js");
 const one_phase_js_1 = require("./one-phase.js");
 const verdict_js_1 = require("./verdict.js");
@@ -24,6 +25,8 @@ class Ending {
     links;
     own;
     join;
+    /** Set by `leave`. It then has the branches that outlast the join, and the caller must call its `follow`. */
+    held;
     #committing;
     #calls;
     #onePhase;
@@ -117,7 +120,8 @@ class Ending {
         }
         if (!join)
             return;
-        const { reply, failure } = await join.finish(result);
+        const held = this.held = new held_join_js_1.HeldJoin(fate, this.links, join, own.take(({ finisher, state }) => finisher === 'APP' && state === 'prepared'));
+        const { reply, failure } = await join.finish({ ...result, ...held.admit() });
         if (reply && reply.outcome !== 'ABORTED' && reply.outcome !== 'EXPIRED')
             return;
         // An unconfirmed FinishJoin may have arrived, so only a confirmed rollback proves that the work does not count.
@@ -130,7 +134,7 @@ class Ending {
             fate.doom('BRANCH_VOTED_NO', (0, failure_js_1.deniedWork)(failure, { gtrid: fate.gtrid }));
         else if (failure)
             fate.doom('CLIENT_ROLLBACK', new errors_js_1.AssentError('UNAVAILABLE', failure.message, { retryable: true }));
-        await own.finish(outcome);
+        await Promise.all([own.finish(outcome), held.finish(outcome)]);
         throw fate.abortedError(abort);
     }
     async close() {

@@ -8,6 +8,7 @@ import type { EnlistOptions, Pool } from '../branch/pool.js';
 import { type Recipient } from '../drivers/borrower.js';
 import type { Operations } from './operations.js';
 import type { Promotion } from './promotion.js';
+import type { Registration } from './registration.js';
 import type { State } from './state.js';
 export declare function checkEnlistOptions(call: string, options: EnlistOptions): void;
 export declare class Enlistments {
@@ -17,6 +18,7 @@ export declare class Enlistments {
     readonly own: OwnBranches;
     readonly operations: Operations;
     readonly usesAgent: (resource: string) => boolean;
+    readonly registration: Registration;
     readonly promotion?: Promotion | undefined;
     readonly guards: Guard[];
     /** By connection: receives the calls that the transaction's function makes directly on it. */
@@ -30,7 +32,7 @@ export declare class Enlistments {
     suspended: boolean;
     /** It is that of `client.scope`. */
     hasMembers: boolean;
-    constructor(fate: State, links: Links, own: OwnBranches, operations: Operations, usesAgent: (resource: string) => boolean, promotion?: Promotion | undefined);
+    constructor(fate: State, links: Links, own: OwnBranches, operations: Operations, usesAgent: (resource: string) => boolean, registration: Registration, promotion?: Promotion | undefined);
     has(resource: string): boolean;
     /** What `tx.connections` returns. */
     get connections(): Record<string, object>;

@@ -2,21 +2,17 @@
 Object.defineProperty(exports, "__esModule", { value: true });
 exports.Enlistments = void 0;
 exports.checkEnlistOptions = checkEnlistOptions;
-// The connections and pools of one transaction. They are remembered after its end, so that late work is refused.
-const node_crypto_1 = require("node:crypto");
 const connections_js_1 = require("../branch/connections.js");
 const local_sql_js_1 = require("../branch/local-sql.js");
 const own_branch_js_1 = require("../branch/own-branch.js");
 const borrower_js_1 = require("../drivers/borrower.js");
 const driver_errors_js_1 = require("../drivers/driver-errors.js");
 const drivers_js_1 = require("../drivers/drivers.js");
-const messages_js_1 = require("../generated/messages.js");
 const errors_js_1 = require("../values/errors.js");
 const options_js_1 = require("../values/options.js");
 const scope_js_1 = require("../values/scope.js");
 const time_js_1 = require("../values/time.js");
 const warnings_js_1 = require("../values/warnings.js");
-const begin_again_js_1 = require("./begin-again.js");
 const begin_options_js_1 = require("./begin-options.js");
 const OPTIONS = { role: 'string', isolation: 'string', readOnly: 'boolean' };
 function checkEnlistOptions(call, options) {
@@ -33,6 +29,7 @@ class Enlistments {
     own;
     operations;
     usesAgent;
+    registration;
     promotion;
     guards = [];
     /** By connection: receives the calls that the transaction's function makes directly on it. */
@@ -48,13 +45,13 @@ class Enlistments {
     hasMembers = false;
     #lent = new Map();
     #resources = new Set();
-    #firstRegistration;
-    constructor(fate, links, own, operations, usesAgent, promotion) {
+    constructor(fate, links, own, operations, usesAgent, registration, promotion) {
         this.fate = fate;
         this.links = links;
         this.own = own;
         this.operations = operations;
         this.usesAgent = usesAgent;
+        this.registration = registration;
         this.promotion = promotion;
     }
     has(resource) { return this.#resources.has(resource); }
@@ -93,7 +90,7 @@ class Enlistments {
     }
     /** Adds the connection of a scope's member. Only its handle leads to it, never the asynchronous context. */
     addMember(resource, held, modes) {
-        const branch = new own_branch_js_1.OwnBranch(this.fate, resource, this.#registerLate, held, this.#finisher);
+        const branch = new own_branch_js_1.OwnBranch(this.fate, resource, this.#registerLate, held);
         branch.native = true;
         branch.setModes(modes);
         if (this.has(resource) || this.usesAgent(resource))
@@ -108,7 +105,7 @@ class Enlistments {
     async offer(resource, source) {
         const pool = this.links.poolOf(source);
         const held = await this.#take(resource, source, pool);
-        const branch = new own_branch_js_1.OwnBranch(this.fate, resource, this.#registerLate, held, 'APP', pool?.attachments.get(this.links)?.options);
+        const branch = new own_branch_js_1.OwnBranch(this.fate, resource, this.#registerLate, held, pool?.attachments.get(this.links)?.options);
         this.own.add(branch);
         await branch.open();
         this.add(branch);
@@ -171,8 +168,6 @@ class Enlistments {
             throw error;
         });
     }
-    /** A joined service does not receive the outcome. */
-    get #finisher() { return this.fate.origin === 'joined' ? 'AGENT' : 'APP'; }
     #registerLate = (branch) => this.promotion?.keepsLocal(branch) ? undefined : this.#registerGlobally(branch);
     async #registerGlobally(branch) {
         const { fate } = this;
@@ -182,7 +177,7 @@ class Enlistments {
             if (this.promotion && modes.readOnly && held.driver.family !== 'custom')
                 return undefined;
             await held.identify(fate.deadline.left, fate.signal);
-            const registered = await this.#register(resource, held, this.#finisher, modes);
+            const registered = await this.registration.register(resource, held, modes.role);
             fate.checkTakesWork();
             return registered;
         }
@@ -193,12 +188,12 @@ class Enlistments {
     async #enlist(resource, source, pool, options) {
         const { fate } = this;
         const held = await this.#take(resource, source, pool);
-        const finisher = this.#finisher;
         let branch;
         try {
-            const registered = this.promotion ? this.#registerLate : await this.#register(resource, held, finisher, options);
+            const registered = this.promotion ? this.#registerLate :
+                await this.registration.register(resource, held, options.role);
             fate.checkTakesWork();
-            branch = new own_branch_js_1.OwnBranch(fate, resource, registered, held, finisher, options);
+            branch = new own_branch_js_1.OwnBranch(fate, resource, registered, held, options);
         }
         catch (error) {
             held.release();
@@ -207,26 +202,6 @@ class Enlistments {
         this.own.add(branch);
         await branch.begin().finally(() => { this.add(branch); });
         return branch;
-    }
-    async #register(resource, held, finisher, { role }) {
-        const { fate, links } = this;
-        // Only the agent checks `role`.
-        if (!this.#firstRegistration && !role) {
-            const registered = await (this.#firstRegistration = (0, begin_again_js_1.beginAgain)(fate, resource, held));
-            if (registered)
-                return registered;
-        }
-        await this.#firstRegistration;
-        fate.pinned = true;
-        const { reply, failed } = await links.agents.first(messages_js_1.Enlist, {
-            gtrid: fate.gtrid, resource, openId: (0, node_crypto_1.randomUUID)(), appHeld: held.session.describe(finisher), role,
-            token: fate.token,
-        }, resource, fate);
-        if (failed?.dooms)
-            fate.doom(failed.dooms, failed.error);
-        if (failed)
-            throw failed.error;
-        return reply;
     }
 }
 exports.Enlistments = Enlistments;

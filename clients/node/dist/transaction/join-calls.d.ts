@@ -1,17 +1,23 @@
 import type { Fate } from '../branch/fate.js';
 import type { Links } from '../branch/links.js';
-import { type FinishJoinReply, type FinishJoinRequest, type StartJoinReply, type StartJoinRequest } from '../generated/messages.js';
+import { type AwaitJoinReply, type FinishJoinReply, type FinishJoinRequest, type StartJoinReply, type StartJoinRequest } from '../generated/messages.js';
 import type { Answer } from '../transport/coordinators.js';
+import type { Signal } from '../values/signal.js';
 import type { Draft } from '../wire/codec.js';
 export type JoinResult = Draft<Pick<FinishJoinRequest, 'result' | 'resultDropped'>>;
 export declare class JoinCalls {
     #private;
     readonly fate: Fate;
     readonly links: Links;
+    readonly joinId: `${string}-${string}-${string}-${string}-${string}`;
     constructor(fate: Fate, links: Links);
     /** Undefined: the leader is too old to track joins. */
     start(request: Draft<StartJoinRequest>): Promise<StartJoinReply | undefined>;
-    finish(result: JoinResult): Promise<Answer<FinishJoinReply>>;
+    finish(request: Draft<FinishJoinRequest>): Promise<Answer<FinishJoinReply>>;
     /** Aborts the transaction. */
     fail(error: unknown, forMs: number): Promise<Answer<FinishJoinReply>>;
+    /** Undefined: the leader has not reported an outcome. Never rejects. */
+    awaitOutcome(signal: Signal): Promise<AwaitJoinReply | undefined>;
+    /** Leaves these branches to the agents. If the call fails, they wait for the grace period. Never rejects. */
+    release(released: readonly string[]): Promise<void>;
 }

@@ -1,7 +1,7 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
 exports.JoinCalls = void 0;
-// StartJoin and FinishJoin: the coordinator commits a transaction only if all its started joins have finished.
+// The calls of a join. The coordinator commits a transaction only if all its started joins have finished.
 const node_crypto_1 = require("node:crypto");
 const grpc_js_1 = require("@grpc/grpc-js");
 const database_errors_js_1 = require("../generated/database-errors.js");
@@ -9,18 +9,22 @@ const messages_js_1 = require("../generated/messages.js");
 const failure_js_1 = require("../transport/failure.js");
 const errors_js_1 = require("../values/errors.js");
 const outcome_js_1 = require("../values/outcome.js");
+const patch_js_1 = require("../values/patch.js");
 const time_js_1 = require("../values/time.js");
 const warnings_js_1 = require("../values/warnings.js");
+const AWAIT_MS = 10_000;
+const RELEASE_FOR_MS = 5000;
 const warned = new WeakSet();
 const mayRepeat = (failure) => (0, failure_js_1.mayAskAgain)(failure) && failure.code !== grpc_js_1.status.ALREADY_EXISTS && failure.code !== grpc_js_1.status.NOT_FOUND;
 class JoinCalls {
     fate;
     links;
+    joinId = (0, node_crypto_1.randomUUID)();
     #id;
     constructor(fate, links) {
         this.fate = fate;
         this.links = links;
-        this.#id = { gtrid: fate.gtrid, joinId: (0, node_crypto_1.randomUUID)(), token: fate.token };
+        this.#id = { gtrid: fate.gtrid, joinId: this.joinId, token: fate.token };
     }
     /** Undefined: the leader is too old to track joins. */
     async start(request) {
@@ -41,8 +45,8 @@ class JoinCalls {
             await (0, time_js_1.sleep)(Math.min(backoff.next(failure.retryDelayMs), keyWait.left), fate.signal);
         }
     }
-    finish(result) {
-        return this.#call(messages_js_1.FinishJoin, { ...result, ...this.#id }, this.links.commitForMs);
+    finish(request) {
+        return this.#call(messages_js_1.FinishJoin, { ...request, ...this.#id }, this.links.commitForMs);
     }
     /** Aborts the transaction. */
     fail(error, forMs) {
@@ -54,15 +58,20 @@ class JoinCalls {
                 databaseCode: [known?.errno, known?.sqlState].filter(Boolean).join('/'),
             } }, forMs);
     }
-    async #call(method, request, forMs, signal) {
-        const { coordinators } = this.links;
-        const patience = { giveUp: new time_js_1.Deadline(forMs), mayRepeat, signal };
-        const first = await coordinators.call(method, request, patience);
-        if (first.failure?.code !== grpc_js_1.status.UNIMPLEMENTED)
-            return first;
-        // An old follower rejects the call without naming the leader. Get finds it.
-        const { failure } = await coordinators.call(messages_js_1.Get, { gtrid: this.fate.gtrid }, patience);
-        return failure ? { failure } : coordinators.call(method, request, patience);
+    /** Undefined: the leader has not reported an outcome. Never rejects. */
+    async awaitOutcome(signal) {
+        const { fate: { gtrid, token, deadline }, links: { commitForMs, newer } } = this;
+        const answer = await newer.call(messages_js_1.AwaitJoin, { gtrid, token, waitMs: AWAIT_MS }, { giveUp: new time_js_1.Deadline(deadline.left + commitForMs), waitMs: AWAIT_MS, settled: outcome_js_1.isSettled, mayRepeat, signal })
+            .catch(patch_js_1.ignore);
+        return answer?.reply;
+    }
+    /** Leaves these branches to the agents. If the call fails, they wait for the grace period. Never rejects. */
+    async release(released) {
+        const { gtrid, token } = this.fate;
+        await this.#call(messages_js_1.AwaitJoin, { gtrid, token, released }, RELEASE_FOR_MS).catch(patch_js_1.ignore);
+    }
+    #call(method, request, forMs, signal) {
+        return this.links.newer.call(method, request, { giveUp: new time_js_1.Deadline(forMs), mayRepeat, signal });
     }
     async #startError(failure) {
         const { code, reason, message } = failure;

@@ -18,6 +18,7 @@ const ending_js_1 = require("./ending.js");
 const enlistments_js_1 = require("./enlistments.js");
 const locks_js_1 = require("./locks.js");
 const operations_js_1 = require("./operations.js");
+const registration_js_1 = require("./registration.js");
 const EXECUTE_OPTIONS = { keepOnError: 'boolean', last: 'boolean', expect: 'number' };
 const STATEMENT_FIELDS = { sql: 'string', parameters: 'any', expect: 'number' };
 const afterTick = () => new Promise((resolve) => { (0, timers_js_1.nextTick)(resolve); });
@@ -46,8 +47,7 @@ class Transaction {
         this.#operations = new operations_js_1.Operations(fate);
         this.hooks = new commit_hooks_js_1.CommitHooks(fate, links);
         this.#promotion = promotion;
-        this.enlistments =
-            new enlistments_js_1.Enlistments(fate, links, own, this.#operations, (resource) => this.#branches.has(resource), promotion);
+        this.enlistments = new enlistments_js_1.Enlistments(fate, links, own, this.#operations, (resource) => this.#branches.has(resource), new registration_js_1.Registration(fate, links, join?.joinId), promotion);
     }
     /** The global transaction ID. Store it before the commit if another process may have to query the outcome. */
     get gtrid() {
@@ -243,11 +243,15 @@ class Transaction {
     async leave(result) {
         await this.#endWork();
         await this.#ending.leave(result).catch((error) => {
-            if (error instanceof errors_js_1.UnknownOutcomeError)
-                this.hooks.runWhenCommitted();
+            this.#followJoin(error instanceof errors_js_1.UnknownOutcomeError);
             throw error;
         });
-        this.hooks.runWhenCommitted();
+        this.#followJoin(true);
+    }
+    #followJoin(mayCommit) {
+        const decision = (0, scope_js_1.unscoped)(() => this.#ending.held?.follow(mayCommit && this.hooks.waiting));
+        if (mayCommit)
+            this.hooks.runWhenCommitted(decision);
     }
     /** @internal Prevents the commit if any work has failed or is unfinished. */
     async checkWork() {

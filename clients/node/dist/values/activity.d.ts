@@ -12,7 +12,7 @@ export declare class Activity {
     run<T>(limitMs: number, work: (task: Task) => Promise<T>): Promise<T>;
     /** For work that has time limits of its own. */
     track<T>(work: (task: Task) => Promise<T>, limitMs?: number): Promise<T>;
-    /** For a wait for the outcome that commit hooks need. */
+    /** For a wait for the outcome that commit hooks or held sessions need. */
     poll<T>(outcome: Promise<T>): Promise<T>;
     /** Waits for all work, and calls `disconnect` once. A call from inside a task returns when only such tasks remain. */
     close(disconnect: () => Promise<void>): Promise<void>;

@@ -46,7 +46,7 @@ class Activity {
                 this.#notify();
         }
     }
-    /** For a wait for the outcome that commit hooks need. */
+    /** For a wait for the outcome that commit hooks or held sessions need. */
     async poll(outcome) {
         this.#polls.add(outcome);
         return outcome.finally(() => this.#polls.delete(outcome));

@@ -39,7 +39,7 @@ export declare const isSettled: ({ outcome }: {
     outcome: OutcomeName;
 }) => boolean;
 export declare function abortPasses({ reason, branchCause }: Pick<Abort, 'reason' | 'branchCause'>): boolean;
-/** Of Commit, Batch or Rollback. */
+/** Of Commit, Batch, Rollback or the calls of a join. */
 export declare function readReply(reply: CommitReply | RollbackReply): Outcome;
 /** Of Get. */
 export declare function readTransaction(transaction: Transaction): Outcome;

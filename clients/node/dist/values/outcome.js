@@ -45,10 +45,10 @@ const readAbort = (abort) => ({
     message: abort?.message ?? '',
 });
 const readPending = ({ resource, gid, reason }) => ({ resource, gid, reason });
-/** Of Commit, Batch or Rollback. */
+/** Of Commit, Batch, Rollback or the calls of a join. */
 function readReply(reply) {
     const outcome = (0, exports.wordOf)(reply.outcome);
-    const commit = 'pending' in reply ? reply : undefined;
+    const commit = 'applied' in reply ? reply : undefined;
     return {
         outcome,
         applied: commit?.applied ?? false,

@@ -249,13 +249,14 @@ export abstract class CoreClient {
     }
   }
 
-  /** Refuses new work, waits for running transactions, joins and their hooks, releases the named locks, and
+  /** Refuses new work, waits for running transactions, joins, held sessions and hooks, releases the named locks, and
    * disconnects. Called from a transaction's function, it disconnects after that transaction has ended. */
   close(): Promise<void> { return this.#links.activity.close(() => this.#disconnect()); }
 
   async #disconnect(): Promise<void> {
-    const {agents, attendance, coordinators, locks, reports} = this.#links;
-    await finishesWithin(Promise.allSettled([...locks].map((lock) => lock.release())), CLOSE_WAIT_MS);
+    const {agents, attendance, coordinators, holding, locks, reports} = this.#links;
+    const releasing = [...holding.running, ...[...locks].map((lock) => lock.release())];
+    await finishesWithin(Promise.allSettled(releasing), CLOSE_WAIT_MS);
     await reports.close();
     await attendance.leave();
     agents.close();

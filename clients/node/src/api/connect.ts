@@ -9,6 +9,7 @@ import {Agents} from '../transport/agents.js';
 import {Attendance} from '../transport/attendance.js';
 import {BegunAhead} from '../transport/begun-ahead.js';
 import {Coordinators} from '../transport/coordinators.js';
+import {NewerCalls} from '../transport/newer-calls.js';
 import {REPORT_FOR_MS, Reports} from '../transport/reports.js';
 import {checkTls, tlsFromEnvironment, type TlsOptions} from '../transport/tls.js';
 import {Activity} from '../values/activity.js';
@@ -40,6 +41,11 @@ export interface ClientOptions {
   localFirst?: boolean;
   /** How long a promotion waits for a leader, while its transaction holds a connection and locks. Default: 2 s. */
   promoteForMs?: number;
+  /** How many pooled connections joins may keep until the decision, to finish their own branches. 0: agents finish
+   * all of them. Default: 64. */
+  heldSessionsMax?: number;
+  /** How long a join keeps such a connection before it leaves the branch to the agent. Default: 2 s. */
+  holdForMs?: number;
   /** For unit tests without a cluster: the databases commit one after another, which is not atomic. */
   testMode?: boolean;
 }
@@ -50,6 +56,7 @@ const TRY_TIMEOUT_MS = 20_000;
 const CLIENT_OPTIONS: OptionTypes<ClientOptions> = {
   coordinators: 'any', agents: 'any', tls: 'any', dates: 'any', beginForMs: 'any', commitForMs: 'any',
   executeForMs: 'any', onePhase: 'boolean', localFirst: 'boolean', promoteForMs: 'any', testMode: 'boolean',
+  heldSessionsMax: 'number', holdForMs: 'any',
 };
 
 /** @internal */
@@ -59,7 +66,11 @@ export function connect(options: ClientOptions, poolOf: PoolOf): Links {
   if (!['local', 'utc', 'text'].includes(dates)) {
     throw invalid(`dates is ${JSON.stringify(dates)}: pass 'local', 'utc' or 'text'`);
   }
-  const ms = (name: 'beginForMs' | 'commitForMs' | 'executeForMs' | 'promoteForMs', byDefault: number): number => {
+  const heldMax = options.heldSessionsMax ?? 64;
+  if (!(Number.isInteger(heldMax) && heldMax >= 0)) {
+    throw invalid(`heldSessionsMax is ${heldMax}: pass a count, such as 64`);
+  }
+  const ms = (name: Extract<keyof ClientOptions, `${string}ForMs`>, byDefault: number): number => {
     const value = options[name] ?? byDefault;
     if (value >= 0 && Number.isFinite(value)) return value;
     throw invalid(`${name} is ${value}: pass milliseconds, such as ${byDefault}`);
@@ -74,6 +85,7 @@ export function connect(options: ClientOptions, poolOf: PoolOf): Links {
   if (testMode) warn('Assent is in test mode: transactions commit one database after another, and are not atomic');
   return {
     coordinators,
+    newer: new NewerCalls(coordinators),
     agents: new Agents(agents, agentTls, ms('executeForMs', 5000),
       new AgentDirectory(coordinators, defaultAgent(agents))),
     kinds: new Kinds(coordinators),
@@ -84,6 +96,7 @@ export function connect(options: ClientOptions, poolOf: PoolOf): Links {
     () => Promise.all([reports.flush(), ahead.discardAll()])),
     locks: new Set(),
     activity: new Activity(),
+    holding: {max: heldMax, ms: ms('holdForMs', 2000), branches: new Set(), running: new Set()},
     attached: new Set(),
     poolOf,
     dates,

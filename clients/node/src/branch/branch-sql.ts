@@ -1,7 +1,7 @@
 // Arranges the server's statements for a branch. Each text that it returns is one round trip.
 import {causesOf} from '../drivers/driver-errors.js';
 import type {Driver} from '../drivers/driver.js';
-import {BranchStatements, type BranchSteps} from '../generated/messages.js';
+import {BranchStatements, type BranchSteps, type Finisher} from '../generated/messages.js';
 import {messageOf} from '../values/errors.js';
 import type {Modes} from './guards/sql.js';
 import {legacySteps} from './legacy-steps.js';
@@ -11,6 +11,8 @@ export interface Registered {
   readonly kind: string;
   /** MariaDB and MySQL: the XA name of a transaction that has begun as a local one. */
   readonly localName?: string;
+  /** Default: APP. */
+  readonly finisher?: Finisher;
   readonly statements?: BranchStatements | undefined;
 }
 
@@ -37,13 +39,13 @@ export class BranchSql {
     const modes = [isolation && `ISOLATION LEVEL ${isolation}`, readOnly ? 'READ ONLY' :
       readOnly === false && 'READ WRITE', deferrable && 'DEFERRABLE'].filter(Boolean).join(', ');
     const set = modes && !serializable ? `SET TRANSACTION ${modes}` : '';
-    return this.#combine([...this.postgres ? [...begin, set] : [set, ...begin], marker, commitTrace, ...tag]);
+    return this.combine([...this.postgres ? [...begin, set] : [set, ...begin], marker, commitTrace, ...tag]);
   }
 
   /** The last text is the one that prepares. */
   prepare(): readonly string[] {
     const {given: {mark, prepare, checkPrimary}, steps: {markerCheck, tiedToSession}} = this;
-    return this.#combine(mark ? prepare :
+    return this.combine(mark ? prepare :
       [markerCheck, ...prepare.slice(0, -1), tiedToSession ? checkPrimary : '', ...prepare.slice(-1)]);
   }
 
@@ -56,7 +58,7 @@ export class BranchSql {
   }
 
   /** pg sends several statements in one round trip. */
-  #combine(statements: readonly string[]): readonly string[] {
+  combine(statements: readonly string[]): readonly string[] {
     const needed = statements.filter(Boolean);
     return this.family === 'pg' ? [needed.join('; ')] : needed;
   }

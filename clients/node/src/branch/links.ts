@@ -5,6 +5,7 @@ import type {Attendance} from '../transport/attendance.js';
 import type {BegunAhead} from '../transport/begun-ahead.js';
 import type {Coordinators} from '../transport/coordinators.js';
 import {deniedWork, isDenied} from '../transport/failure.js';
+import type {NewerCalls} from '../transport/newer-calls.js';
 import type {Reports} from '../transport/reports.js';
 import type {Activity} from '../values/activity.js';
 import type {DateForm} from '../values/dates.js';
@@ -12,8 +13,18 @@ import {AssentError} from '../values/errors.js';
 import {Deadline} from '../values/time.js';
 import type {PoolOf} from './pool.js';
 
+/** The sessions that joins keep until the decision. */
+export interface Holding {
+  readonly max: number;
+  readonly ms: number;
+  readonly branches: Set<object>;
+  /** One for each join. It resolves when the leader was told that its branches are finished or released. */
+  readonly running: Set<Promise<void>>;
+}
+
 export interface Links {
   readonly coordinators: Coordinators;
+  readonly newer: NewerCalls;
   readonly agents: Agents;
   readonly kinds: Kinds;
   readonly reports: Reports;
@@ -22,6 +33,7 @@ export interface Links {
   /** The named locks that this client waits for or has not released. */
   readonly locks: Set<{release(): Promise<void>}>;
   readonly activity: Activity;
+  readonly holding: Holding;
   /** The resources of `client.attach`. */
   readonly attached: Set<string>;
   readonly poolOf: PoolOf;

@@ -42,6 +42,8 @@ export class OwnBranch {
   isolation: string | undefined;
   /** The driver's error for COMMIT, or for the PREPARE that has replaced it. */
   commitError: unknown;
+  /** The driver's error for the statement that was to finish the prepared branch. */
+  finishError: unknown;
   native = false;
   vote: OwnVote | undefined;
   branch!: Registered;
@@ -49,6 +51,8 @@ export class OwnBranch {
   readonly #register: Register | undefined;
   #sql!: BranchSql;
   #spoiled = false;
+  /** The statement that has marked the session at the promotion. On PostgreSQL, a rollback would undo it. */
+  #tentativeMark = '';
   #deadlineTimer: NodeJS.Timeout | undefined;
   #stopping: Promise<boolean> | undefined;
   /** The steps that begin, prepare and abandon the branch never overlap. */
@@ -56,13 +60,15 @@ export class OwnBranch {
   readonly #onSignal = (): void => { if (!this.fate.ended) void this.#stopWork(); };
 
   constructor(readonly fate: Fate, readonly resource: string, branch: Registered | Register, readonly held: Held,
-    readonly finisher: Finisher, public modes: Modes = {}) {
+    public modes: Modes = {}) {
     if (typeof branch === 'function') this.#register = branch;
     this.setModes(modes);
     this.#adopt(typeof branch === 'function' ? localTransaction(resource, held.driver.family) : branch);
     this.guard = new Guard(resource, fate, this);
     fate.signal.addEventListener('abort', this.#onSignal);
   }
+
+  get finisher(): Finisher { return this.branch.finisher ?? 'APP'; }
 
   get postgres(): boolean { return this.#sql.postgres; }
 
@@ -124,8 +130,15 @@ export class OwnBranch {
         throw new AssentError('UNSUPPORTED', 'the coordinator is too old to promote a local transaction: upgrade it',
           {gtrid: this.fate.gtrid});
       }
+      const {session} = this.held;
+      const mark = registered.statements?.mark ?? '';
+      if (mark && mark !== session.markedBy) {
+        session.noteMarked('');
+        this.#tentativeMark = mark;
+      }
       let rows;
-      for (const sql of steps) {
+      const earlier = this.#sql.combine([this.#tentativeMark, ...steps.slice(0, -1)]).filter(Boolean);
+      for (const sql of [...earlier, ...steps.slice(-1)]) {
         this.fate.checkTakesWork();
         rows = await this.run(sql, this.fate.signal).catch(failed);
       }
@@ -318,6 +331,7 @@ export class OwnBranch {
         rows = await this.run(sql, this.fate.signal);
       }
       this.state = 'prepared';
+      if (votes && this.#tentativeMark) this.held.session.noteMarked(this.#tentativeMark);
       if (votes) this.vote?.read(rows);
     } catch (error) {
       if (this.#sql.compound && this.#sql.isOtherSession(error)) await this.#prepareUnmarked(error);
@@ -415,6 +429,7 @@ export class OwnBranch {
       const missing = hasCondition('BRANCH_MISSING', 'FINISH', error);
       // MySQL detaches a prepared branch, so the agent may roll it back first. The session is then clean.
       this.#spoiled ||= outcome === 'COMMITTED' || !missing;
+      if (!missing) this.finishError = error;
       const rolledBack = hasCondition('PREPARED_ROLLED_BACK', 'FINISH', error);
       // An OwnConnection may replace the database's code and text.
       const unexplained = this.held.driver.family === 'custom' && !hasTransientCause('FINISH', error);

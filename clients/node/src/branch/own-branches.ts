@@ -9,7 +9,16 @@ import type {OwnBranch} from './own-branch.js';
 export class OwnBranches {
   #all: OwnBranch[] = [];
 
+  get all(): readonly OwnBranch[] { return this.#all; }
+
   add(branch: OwnBranch): void { this.#all.push(branch); }
+
+  /** Moves these branches to a new set. */
+  take(which: (branch: OwnBranch) => boolean | undefined): OwnBranches {
+    const taken = new OwnBranches();
+    for (const branch of this.#all.splice(0)) (which(branch) ? taken : this).add(branch);
+    return taken;
+  }
 
   /** The failed statement that explains why the function threw. */
   failureBehind(thrown: unknown, joined: boolean): AssentError | undefined {

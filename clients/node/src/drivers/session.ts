@@ -57,7 +57,7 @@ export class Session {
     return session;
   }
 
-  /** For Enlist. */
+  /** For a branch whose agent votes. */
   describe(finisher: Finisher): AppHeld {
     const ageMs = Math.min(Math.floor(performance.now() - this.since), 2 ** 32 - 1);
     return {
@@ -65,7 +65,7 @@ export class Session {
     };
   }
 
-  /** For Begin, whose branches can vote for themselves. */
+  /** For a branch that can vote for itself. */
   describeVoter(): AppHeld { return {...this.describe('APP'), mark: this.mark, tells: this.mark !== ''}; }
 
   loseMark(): void {

@@ -24,11 +24,18 @@ function route(pool: object, method: string, shared: SharedPool): SharedPool {
       callBack(borrowed.then((handle) => [handle, (handle as Pooled).release]), callback, undefined, ignore);
       return undefined;
     }
+    const endWait = shared.waiters.add();
     // Unbound, a waiting checkout would be served in the scope of whoever releases a connection.
     const served = AsyncResource.bind((error: unknown, connection?: object, ...rest: unknown[]) => {
+      endWait();
       callback(error, connection && shared.watch(connection), ...rest);
     });
-    return unscoped(() => original(served));
+    try {
+      return unscoped(() => original(served));
+    } catch (error) {
+      endWait();
+      throw error;
+    }
   });
   return shared;
 }
@@ -81,8 +88,9 @@ export function shareMysqlPool(pool: {getConnection: Method}, callbacks: boolean
   const bound = pool.getConnection.bind(pool);
   const get = callbacks ? promisify(bound) : bound;
   routeRelease(pool, 'releaseConnection');
-  return route(pool, 'getConnection', new SharedPool(async () => {
-    const connection = await get() as Pooled;
+  const shared: SharedPool = new SharedPool(async () => {
+    const connection = await shared.waitFor(get) as Pooled;
     return {connection, release: () => { releaseToMysqlPool(connection); }};
-  }));
+  });
+  return route(pool, 'getConnection', shared);
 }

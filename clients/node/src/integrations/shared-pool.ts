@@ -8,6 +8,7 @@ import type {Enlistments} from '../transaction/enlistments.js';
 import type {Member} from '../transaction/member.js';
 import {invalid} from '../values/errors.js';
 import {currentScope, findScope, unscoped, type Scope} from '../values/scope.js';
+import {Waiters} from './waiters.js';
 
 const transactions = new WeakMap<object, Scope['tx']>();
 
@@ -16,6 +17,8 @@ export const transactionOf = (connection: unknown): Scope['tx'] | undefined => t
 
 export class SharedPool implements Pool {
   readonly attachments: Pool['attachments'] = new Map();
+  readonly waiters = new Waiters();
+  readonly isExhausted = (): boolean => this.waiters.exhausted;
 
   constructor(readonly lease: () => Promise<Lease>, readonly isolation?: string) {}
 
@@ -38,7 +41,17 @@ export class SharedPool implements Pool {
 
   /** As `borrow`, but uses the pool's own method outside a transaction. */
   async checkOut(original: () => unknown): Promise<object> {
-    return this.borrow() ?? this.watch(await unscoped(original) as object);
+    return this.borrow() ?? this.watch(await this.waitFor(original) as object);
+  }
+
+  /** Calls the pool's own method for a checkout. */
+  async waitFor(original: () => unknown): Promise<unknown> {
+    const served = this.waiters.add();
+    try {
+      return await unscoped(original);
+    } finally {
+      served();
+    }
   }
 
   /** Makes a connection that is lent outside a transaction refuse statements from inside one. */

@@ -1,7 +1,7 @@
 // TypeORM's driver creates its pools itself, and lends from them through two methods.
 import {checkSupported} from '../values/library-internals.js';
 import {patch} from '../values/patch.js';
-import {inLocalCall, unscoped} from '../values/scope.js';
+import {inLocalCall} from '../values/scope.js';
 import {warn} from '../values/warnings.js';
 import {SharedPool, transactionOf} from './shared-pool.js';
 
@@ -70,7 +70,7 @@ export function shareTypeorm(source: DataSource): SharedPool {
     patch(driver, method, async (original) => {
       const handle = await shared.borrow() as Pooled | undefined;
       if (handle) return options.type === 'postgres' ? [handle, handle.release] : handle;
-      const obtained = await unscoped(original) as Obtained;
+      const obtained = await shared.waitFor(original) as Obtained;
       shared.watch(connectionIn(obtained));
       return obtained;
     });

@@ -1,4 +1,4 @@
-// Only a branch that Begin registers can vote for itself or commit in one phase, but a pool's connection is not known
+// Only a transaction whose Begin names a connection can commit in one phase, but a pool's connection is not known
 // before its first use. Begin cannot wait for that, because `tx.gtrid` is synchronous. So a transaction that nobody has
 // seen yet is exchanged for one that names the connection. Under load both are begun ahead, and this costs no call.
 import type {Registered} from '../branch/branch-sql.js';
@@ -20,7 +20,7 @@ function putBack({plan: {kind, links: {ahead}}, begun}: Obtained): void {
   else ahead.discard([begun]).catch(ignore);
 }
 
-/** Returns the connection's branch. Undefined: the transaction is unchanged, and the agent must enlist it. */
+/** Returns the connection's branch. Undefined: the transaction is unchanged, and the branch must be added to it. */
 export async function beginAgain(fate: State, resource: string, held: Held): Promise<Registered | undefined> {
   const {obtained: first, deadline: {left}} = fate;
   if (!first || !isUntouched(fate)) return undefined;
@@ -29,7 +29,7 @@ export async function beginAgain(fate: State, resource: string, held: Held): Pro
   if (!first.plan.isIntegrated(held) && !first.plan.allowsOnePhase(held)) return undefined;
   const timeoutMs = first.remainingMs - left > LATE_MAX_MS ? left : options.timeoutMs;
   const plan = new BeginPlan(links, {...options, timeoutMs}, new Map([[resource, held]]));
-  // Enlist meets the same problem, and reports it as a failure of this transaction.
+  // AddBranch meets the same problem, and reports it as a failure of this transaction.
   const second = await obtain(plan, Math.min(links.beginForMs, left), fate.signal).catch(ignore);
   if (!second) return undefined;
   const [branch] = second.begun.reply.branches;

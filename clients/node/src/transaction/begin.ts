@@ -88,7 +88,7 @@ export async function begin<Own extends Connections>(links: Links, options: Begi
   const own = new OwnBranches();
   const transaction = new Transaction<Own>(fate, links, own);
   const registered = [...held].map(([resource, one], index) =>
-    new OwnBranch(fate, resource, reply.branches[index] ?? {gid: '', kind: ''}, one, 'APP',
+    new OwnBranch(fate, resource, reply.branches[index] ?? {gid: '', kind: ''}, one,
       one.pool?.attachments.get(links)?.options));
   if (committed) {
     for (const one of held.values()) one.release();

@@ -1,8 +1,9 @@
 // Functions that run after the global commit.
 import type {Fate} from '../branch/fate.js';
 import type {Links} from '../branch/links.js';
-import {Get, type GetReply} from '../generated/messages.js';
+import {Get, type AwaitJoinReply, type GetReply} from '../generated/messages.js';
 import {heuristicOutcome} from '../values/errors.js';
+import {readReply, type Outcome} from '../values/outcome.js';
 import {deferred, ignore} from '../values/patch.js';
 import {outside, type OutcomeSource} from '../values/scope.js';
 import {Deadline, finishesWithin, rethrowInterrupted} from '../values/time.js';
@@ -19,6 +20,8 @@ export class CommitHooks implements OutcomeSource {
   #polling = false;
 
   constructor(readonly fate: Fate, readonly links: Links) {}
+
+  get waiting(): boolean { return this.#hooks.length > 0; }
 
   add(hook: () => unknown): void { this.#hooks.push(hook); }
 
@@ -61,11 +64,11 @@ export class CommitHooks implements OutcomeSource {
     }
   }
 
-  /** Polls for the outcome in the background, for a process that has not received it. */
-  runWhenCommitted(): void {
-    if (this.#hooks.length === 0) return;
+  /** Waits for the outcome in the background, for a process that has not received it. Without `decision` it polls. */
+  runWhenCommitted(decision?: Promise<AwaitJoinReply | undefined>): void {
+    if (!this.waiting) return;
     this.#polling = true;
-    this.links.activity.poll(this.#poll()).catch((error: unknown) => {
+    this.links.activity.poll(this.#poll(decision)).catch((error: unknown) => {
       warn(`transaction ${this.fate.gtrid} is not known to have committed: its after-commit hooks did not run`, error);
     }).finally(() => {
       this.#otherwise();
@@ -73,24 +76,31 @@ export class CommitHooks implements OutcomeSource {
     });
   }
 
-  async #poll(): Promise<void> {
+  async #poll(decision: Promise<AwaitJoinReply | undefined> | undefined): Promise<void> {
     const {fate: {gtrid, deadline}, links} = this;
-    const signal = links.activity.closed;
     const giveUp = new Deadline(deadline.left + links.commitForMs);
-    // Hooks may read what was written, so they wait until the databases have applied the commit.
-    const settled = (reply: GetReply): boolean => {
-      const known = verdictIn(reply, this.fate);
-      return known !== undefined && (known.heuristic || known.pending.length === 0 || giveUp.left === 0);
-    };
-    const {reply, failure} = await links.coordinators.call(Get, verdictRequest(this.fate), {giveUp, settled, signal})
-      .catch(rethrowInterrupted);
-    if (failure) throw new Error(failure.message);
-    const known = verdictIn(reply, this.fate);
-    if (known?.heuristic) throw heuristicOutcome(gtrid);
-    if (known?.abort?.reason === 'PRESUMED') {
+    const told = await decision;
+    const known = told?.outcome === 'ABORTED' ? readReply(told) : await this.#awaitApplied(giveUp);
+    if (told?.heuristic || known?.heuristic) throw heuristicOutcome(gtrid);
+    // Get presumes an abort for a commit without writes.
+    if (told?.outcome === 'COMMITTED' || known?.outcome === 'COMMITTED') {
+      await links.activity.run(links.commitForMs, () => this.run());
+    } else if (known?.abort?.reason === 'PRESUMED') {
       warn(`transaction ${gtrid} is not on record, as after a commit without writes: ` +
         'its after-commit hooks did not run');
     }
-    if (known?.outcome === 'COMMITTED') await links.activity.run(links.commitForMs, () => this.run());
+  }
+
+  /** Hooks may read what any service has written, so they wait until all databases have applied the commit. */
+  async #awaitApplied(giveUp: Deadline): Promise<Outcome | undefined> {
+    const {fate, links: {activity: {closed: signal}, coordinators}} = this;
+    const settled = (reply: GetReply): boolean => {
+      const known = verdictIn(reply, fate);
+      return known !== undefined && (known.heuristic || known.pending.length === 0 || giveUp.left === 0);
+    };
+    const {reply, failure} = await coordinators.call(Get, verdictRequest(fate), {giveUp, settled, signal})
+      .catch(rethrowInterrupted);
+    if (failure) throw new Error(failure.message);
+    return verdictIn(reply, fate);
   }
 }

@@ -10,6 +10,7 @@ import {ignore} from '../values/patch.js';
 import {Deadline, finishesWithin} from '../values/time.js';
 import {warn} from '../values/warnings.js';
 import {EndingCalls} from './ending-calls.js';
+import {HeldJoin} from './held-join.js';
 import type {JoinCalls, JoinResult} from './join-calls.js';
 import {LocalEnding} from './local-ending.js';
 import {OnePhaseCommit} from './one-phase.js';
@@ -31,6 +32,8 @@ export function checkAcknowledge({acknowledge}: CommitOptions): void {
 const ROLLBACK_FOR_MS = 5000;
 
 export class Ending {
+  /** Set by `leave`. It then has the branches that outlast the join, and the caller must call its `follow`. */
+  held: HeldJoin | undefined;
   #committing: Promise<Outcome> | undefined;
   readonly #calls: EndingCalls;
   readonly #onePhase: OnePhaseCommit;
@@ -119,7 +122,9 @@ export class Ending {
       throw this.#violation ?? fate.abortedError(abort);
     }
     if (!join) return;
-    const {reply, failure} = await join.finish(result);
+    const held = this.held = new HeldJoin(fate, this.links, join,
+      own.take(({finisher, state}) => finisher === 'APP' && state === 'prepared'));
+    const {reply, failure} = await join.finish({...result, ...held.admit()});
     if (reply && reply.outcome !== 'ABORTED' && reply.outcome !== 'EXPIRED') return;
     // An unconfirmed FinishJoin may have arrived, so only a confirmed rollback proves that the work does not count.
     const {outcome, abort} = reply ? readReply(reply) : await this.#calls.rollback(ROLLBACK_FOR_MS);
@@ -127,7 +132,7 @@ export class Ending {
     if (outcome !== 'ABORTED') throw this.#unknown(`the whole join may commit: ${failure?.message ?? outcome}`);
     if (failure && isDenied(failure)) fate.doom('BRANCH_VOTED_NO', deniedWork(failure, {gtrid: fate.gtrid}));
     else if (failure) fate.doom('CLIENT_ROLLBACK', new AssentError('UNAVAILABLE', failure.message, {retryable: true}));
-    await own.finish(outcome);
+    await Promise.all([own.finish(outcome), held.finish(outcome)]);
     throw fate.abortedError(abort);
   }
 

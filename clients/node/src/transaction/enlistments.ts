@@ -1,5 +1,4 @@
 // The connections and pools of one transaction. They are remembered after its end, so that late work is refused.
-import {randomUUID} from 'node:crypto';
 import type {Registered} from '../branch/branch-sql.js';
 import {Held, isFramework, needsScope, type Connectable} from '../branch/connections.js';
 import type {Guard} from '../branch/guards/guard.js';
@@ -12,16 +11,15 @@ import type {EnlistOptions, Pool} from '../branch/pool.js';
 import {refusing, type Recipient} from '../drivers/borrower.js';
 import {causesOf, driverFailure, isTransientConnectError} from '../drivers/driver-errors.js';
 import {driverOf} from '../drivers/drivers.js';
-import {Enlist, type Finisher} from '../generated/messages.js';
 import {invalid} from '../values/errors.js';
 import {checkIsolation, checkOptions, type OptionTypes} from '../values/options.js';
 import {findScope, nestedTransaction} from '../values/scope.js';
 import {Interrupted} from '../values/time.js';
 import {warn} from '../values/warnings.js';
-import {beginAgain} from './begin-again.js';
 import {DEFAULT_TIMEOUT_MS} from './begin-options.js';
 import type {Operations} from './operations.js';
 import type {Promotion} from './promotion.js';
+import type {Registration} from './registration.js';
 import type {State} from './state.js';
 
 const OPTIONS: OptionTypes<EnlistOptions> = {role: 'string', isolation: 'string', readOnly: 'boolean'};
@@ -52,10 +50,10 @@ export class Enlistments {
   hasMembers = false;
   readonly #lent = new Map<string, object>();
   readonly #resources = new Set<string>();
-  #firstRegistration: Promise<unknown> | undefined;
 
   constructor(readonly fate: State, readonly links: Links, readonly own: OwnBranches, readonly operations: Operations,
-    readonly usesAgent: (resource: string) => boolean, readonly promotion?: Promotion) {}
+    readonly usesAgent: (resource: string) => boolean, readonly registration: Registration,
+    readonly promotion?: Promotion) {}
 
   has(resource: string): boolean { return this.#resources.has(resource); }
 
@@ -93,7 +91,7 @@ export class Enlistments {
 
   /** Adds the connection of a scope's member. Only its handle leads to it, never the asynchronous context. */
   addMember(resource: string, held: Held, modes: Modes): OwnBranch {
-    const branch = new OwnBranch(this.fate, resource, this.#registerLate, held, this.#finisher);
+    const branch = new OwnBranch(this.fate, resource, this.#registerLate, held);
     branch.native = true;
     branch.setModes(modes);
     if (this.has(resource) || this.usesAgent(resource)) this.fate.doom('CLIENT_ROLLBACK', secondBranch(resource));
@@ -109,7 +107,7 @@ export class Enlistments {
     const pool = this.links.poolOf(source);
     const held = await this.#take(resource, source, pool);
     const branch =
-      new OwnBranch(this.fate, resource, this.#registerLate, held, 'APP', pool?.attachments.get(this.links)?.options);
+      new OwnBranch(this.fate, resource, this.#registerLate, held, pool?.attachments.get(this.links)?.options);
     this.own.add(branch);
     await branch.open();
     this.add(branch);
@@ -170,9 +168,6 @@ export class Enlistments {
     });
   }
 
-  /** A joined service does not receive the outcome. */
-  get #finisher(): Finisher { return this.fate.origin === 'joined' ? 'AGENT' : 'APP'; }
-
   readonly #registerLate: Register = (branch) =>
     this.promotion?.keepsLocal(branch) ? undefined : this.#registerGlobally(branch);
 
@@ -183,7 +178,7 @@ export class Enlistments {
       await this.promotion?.run();
       if (this.promotion && modes.readOnly && held.driver.family !== 'custom') return undefined;
       await held.identify(fate.deadline.left, fate.signal);
-      const registered = await this.#register(resource, held, this.#finisher, modes as EnlistOptions);
+      const registered = await this.registration.register(resource, held, (modes as EnlistOptions).role);
       fate.checkTakesWork();
       return registered;
     } catch (error) {
@@ -195,12 +190,12 @@ export class Enlistments {
     Promise<OwnBranch> {
     const {fate} = this;
     const held = await this.#take(resource, source, pool);
-    const finisher = this.#finisher;
     let branch: OwnBranch;
     try {
-      const registered = this.promotion ? this.#registerLate : await this.#register(resource, held, finisher, options);
+      const registered = this.promotion ? this.#registerLate :
+        await this.registration.register(resource, held, options.role);
       fate.checkTakesWork();
-      branch = new OwnBranch(fate, resource, registered, held, finisher, options);
+      branch = new OwnBranch(fate, resource, registered, held, options);
     } catch (error) {
       held.release();
       throw error instanceof Interrupted ? error.reason : error;
@@ -208,23 +203,5 @@ export class Enlistments {
     this.own.add(branch);
     await branch.begin().finally(() => { this.add(branch); });
     return branch;
-  }
-
-  async #register(resource: string, held: Held, finisher: Finisher, {role}: EnlistOptions): Promise<Registered> {
-    const {fate, links} = this;
-    // Only the agent checks `role`.
-    if (!this.#firstRegistration && !role) {
-      const registered = await (this.#firstRegistration = beginAgain(fate, resource, held));
-      if (registered) return registered;
-    }
-    await this.#firstRegistration;
-    fate.pinned = true;
-    const {reply, failed} = await links.agents.first(Enlist, {
-      gtrid: fate.gtrid, resource, openId: randomUUID(), appHeld: held.session.describe(finisher), role,
-      token: fate.token,
-    }, resource, fate);
-    if (failed?.dooms) fate.doom(failed.dooms, failed.error);
-    if (failed) throw failed.error;
-    return reply;
   }
 }

@@ -1,15 +1,16 @@
-// StartJoin and FinishJoin: the coordinator commits a transaction only if all its started joins have finished.
+// The calls of a join. The coordinator commits a transaction only if all its started joins have finished.
 import {randomUUID} from 'node:crypto';
 import {status} from '@grpc/grpc-js';
 import type {Fate} from '../branch/fate.js';
 import type {Links} from '../branch/links.js';
 import {isRetryable} from '../generated/database-errors.js';
-import {FinishJoin, Get, StartJoin, type FinishJoinReply, type FinishJoinRequest, type StartJoinReply,
-  type StartJoinRequest} from '../generated/messages.js';
+import {AwaitJoin, FinishJoin, Get, StartJoin, type AwaitJoinReply, type FinishJoinReply, type FinishJoinRequest,
+  type StartJoinReply, type StartJoinRequest} from '../generated/messages.js';
 import type {Answer} from '../transport/coordinators.js';
 import {mayAskAgain, toError, type Failure} from '../transport/failure.js';
 import {AssentError, messageOf} from '../values/errors.js';
-import {readTransaction} from '../values/outcome.js';
+import {isSettled, readTransaction} from '../values/outcome.js';
+import {ignore} from '../values/patch.js';
 import type {Signal} from '../values/signal.js';
 import {Backoff, Deadline, sleep} from '../values/time.js';
 import {warn} from '../values/warnings.js';
@@ -17,16 +18,20 @@ import type {Draft, Method} from '../wire/codec.js';
 
 export type JoinResult = Draft<Pick<FinishJoinRequest, 'result' | 'resultDropped'>>;
 
+const AWAIT_MS = 10_000;
+const RELEASE_FOR_MS = 5000;
+
 const warned = new WeakSet<Links>();
 
 const mayRepeat = (failure: Failure): boolean =>
   mayAskAgain(failure) && failure.code !== status.ALREADY_EXISTS && failure.code !== status.NOT_FOUND;
 
 export class JoinCalls {
+  readonly joinId = randomUUID();
   readonly #id: {readonly gtrid: string; readonly joinId: string; readonly token: string};
 
   constructor(readonly fate: Fate, readonly links: Links) {
-    this.#id = {gtrid: fate.gtrid, joinId: randomUUID(), token: fate.token};
+    this.#id = {gtrid: fate.gtrid, joinId: this.joinId, token: fate.token};
   }
 
   /** Undefined: the leader is too old to track joins. */
@@ -46,8 +51,8 @@ export class JoinCalls {
     }
   }
 
-  finish(result: JoinResult): Promise<Answer<FinishJoinReply>> {
-    return this.#call(FinishJoin, {...result, ...this.#id}, this.links.commitForMs);
+  finish(request: Draft<FinishJoinRequest>): Promise<Answer<FinishJoinReply>> {
+    return this.#call(FinishJoin, {...request, ...this.#id}, this.links.commitForMs);
   }
 
   /** Aborts the transaction. */
@@ -61,15 +66,24 @@ export class JoinCalls {
     }}, forMs);
   }
 
-  async #call<Request, Reply>(method: Method<Request, Reply>, request: Draft<Request>, forMs: number,
+  /** Undefined: the leader has not reported an outcome. Never rejects. */
+  async awaitOutcome(signal: Signal): Promise<AwaitJoinReply | undefined> {
+    const {fate: {gtrid, token, deadline}, links: {commitForMs, newer}} = this;
+    const answer = await newer.call(AwaitJoin, {gtrid, token, waitMs: AWAIT_MS},
+      {giveUp: new Deadline(deadline.left + commitForMs), waitMs: AWAIT_MS, settled: isSettled, mayRepeat, signal})
+      .catch(ignore);
+    return answer?.reply;
+  }
+
+  /** Leaves these branches to the agents. If the call fails, they wait for the grace period. Never rejects. */
+  async release(released: readonly string[]): Promise<void> {
+    const {gtrid, token} = this.fate;
+    await this.#call(AwaitJoin, {gtrid, token, released}, RELEASE_FOR_MS).catch(ignore);
+  }
+
+  #call<Request, Reply>(method: Method<Request, Reply>, request: Draft<Request> & {gtrid: string}, forMs: number,
     signal?: Signal): Promise<Answer<Reply>> {
-    const {coordinators} = this.links;
-    const patience = {giveUp: new Deadline(forMs), mayRepeat, signal};
-    const first = await coordinators.call(method, request, patience);
-    if (first.failure?.code !== status.UNIMPLEMENTED) return first;
-    // An old follower rejects the call without naming the leader. Get finds it.
-    const {failure} = await coordinators.call(Get, {gtrid: this.fate.gtrid}, patience);
-    return failure ? {failure} : coordinators.call(method, request, patience);
+    return this.links.newer.call(method, request, {giveUp: new Deadline(forMs), mayRepeat, signal});
   }
 
   async #startError(failure: Failure): Promise<AssentError> {

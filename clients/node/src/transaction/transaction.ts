@@ -12,7 +12,7 @@ import {checkNoMore, checkOptions, isArray, type OptionTypes} from '../values/op
 import type {Outcome} from '../values/outcome.js';
 import type {Parameter} from '../values/parameters.js';
 import {readMoreResults, readResult, rowReader, type AnyRow, type Result, type RowStream} from '../values/rows.js';
-import {currentScope, inScope, type Task} from '../values/scope.js';
+import {currentScope, inScope, unscoped, type Task} from '../values/scope.js';
 import {Deadline} from '../values/time.js';
 import {nextTick, nextTurn} from '../values/timers.js';
 import {DEFAULT_TIMEOUT_MS} from './begin-options.js';
@@ -23,6 +23,7 @@ import type {JoinCalls, JoinResult} from './join-calls.js';
 import {acquire, type LockOptions} from './locks.js';
 import {Operations} from './operations.js';
 import type {Promotion} from './promotion.js';
+import {Registration} from './registration.js';
 import type {State} from './state.js';
 
 export interface ExecuteOptions {
@@ -71,8 +72,8 @@ export class Transaction<Own extends Connections = Connections> {
     this.#operations = new Operations(fate);
     this.hooks = new CommitHooks(fate, links);
     this.#promotion = promotion;
-    this.enlistments =
-      new Enlistments(fate, links, own, this.#operations, (resource) => this.#branches.has(resource), promotion);
+    this.enlistments = new Enlistments(fate, links, own, this.#operations, (resource) => this.#branches.has(resource),
+      new Registration(fate, links, join?.joinId), promotion);
   }
 
   /** The global transaction ID. Store it before the commit if another process may have to query the outcome. */
@@ -287,10 +288,15 @@ export class Transaction<Own extends Connections = Connections> {
   async leave(result: JoinResult): Promise<void> {
     await this.#endWork();
     await this.#ending.leave(result).catch((error: unknown) => {
-      if (error instanceof UnknownOutcomeError) this.hooks.runWhenCommitted();
+      this.#followJoin(error instanceof UnknownOutcomeError);
       throw error;
     });
-    this.hooks.runWhenCommitted();
+    this.#followJoin(true);
+  }
+
+  #followJoin(mayCommit: boolean): void {
+    const decision = unscoped(() => this.#ending.held?.follow(mayCommit && this.hooks.waiting));
+    if (mayCommit) this.hooks.runWhenCommitted(decision);
   }
 
   /** @internal Prevents the commit if any work has failed or is unfinished. */

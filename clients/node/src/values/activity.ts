@@ -48,7 +48,7 @@ export class Activity {
     }
   }
 
-  /** For a wait for the outcome that commit hooks need. */
+  /** For a wait for the outcome that commit hooks or held sessions need. */
   async poll<T>(outcome: Promise<T>): Promise<T> {
     this.#polls.add(outcome);
     return outcome.finally(() => this.#polls.delete(outcome));

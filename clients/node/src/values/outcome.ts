@@ -82,10 +82,10 @@ const readAbort = (abort: AbortMessage | undefined): Abort => ({
 
 const readPending = ({resource, gid, reason}: PendingMessage): PendingBranch => ({resource, gid, reason});
 
-/** Of Commit, Batch or Rollback. */
+/** Of Commit, Batch, Rollback or the calls of a join. */
 export function readReply(reply: CommitReply | RollbackReply): Outcome {
   const outcome = wordOf(reply.outcome);
-  const commit = 'pending' in reply ? reply : undefined;
+  const commit = 'applied' in reply ? reply : undefined;
   return {
     outcome,
     applied: commit?.applied ?? false,

@@ -52,20 +52,23 @@ async function disconnect() {
 }
 
 const commands = {
-  async connect({coordinators, agents, postgresql, mariadb, work_ms: executeForMs, promote_ms: promoteForMs, tls, pool}) {
+  async connect({coordinators, agents, postgresql, mariadb, work_ms: executeForMs, promote_ms: promoteForMs, tls, pool,
+    lend}) {
     await disconnect();
     client = new Client({
       ...coordinators.length > 0 && {coordinators, agents}, executeForMs, promoteForMs,
       beginForMs: PATIENCE_MS, commitForMs: PATIENCE_MS,
+      ...lend && {heldSessionsMax: lend.held_max, holdForMs: lend.hold_ms},
       ...tls && {tls: {ca: readFileSync(tls.ca_file), cert: readFileSync(tls.cert_file), key: readFileSync(tls.key_file)}},
     });
-    pooled = pool;
-    connections = pool ?
-      {bank_pg: new pg.Pool({connectionString: postgresql, max: 1}),
-        bank_my: mysql.createPool({...mariadb, connectionLimit: 1})} :
+    pooled = pool || lend;
+    const size = lend ? lend.size : 1;
+    connections = pooled ?
+      {bank_pg: new pg.Pool({connectionString: postgresql, max: size}),
+        bank_my: mysql.createPool({...mariadb, connectionLimit: size})} :
       {bank_pg: new pg.Client(postgresql), bank_my: await mysql.createConnection(mariadb)};
     for (const connection of Object.values(connections)) connection.on('error', () => {});  // The next query reports it.
-    if (!pool) await connections.bank_pg.connect();
+    if (!pooled) await connections.bank_pg.connect();
   },
   async transaction({own, key, retry, serializable, one_phase: onePhase, local_first: localFirst, timeout_ms: timeoutMs,
     protocol, traceparent}) {

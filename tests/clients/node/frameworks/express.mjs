@@ -5,8 +5,30 @@ import {Readable} from 'node:stream';
 import express5 from 'express';
 import express4 from 'express4';
 import {unreachable} from '../servers.mjs';
-import {ABORTED, assertKept, client, Client, fail, gate, OPTIONS, outside, test} from '../system/fixture.mjs';
+import {ABORTED, assertKept, client, Client, fail, gate, HANG_TIMEOUT_MS, MARIADB_URL, OPTIONS, outside,
+  POSTGRESQL_URL, RESOURCES, test} from '../system/fixture.mjs';
+import {relayTo} from '../system/relay.mjs';
 import {withSequelize} from './models.mjs';
+
+for (const resource of RESOURCES) {
+  test(`the middleware serves all joins with one connection to ${resource}`, async (t) => {
+    const relay = await relayTo(t, resource === 'bank_pg' ? POSTGRESQL_URL : MARIADB_URL);
+    const {add, close, source} = withSequelize(resource === 'bank_pg', relay.url);
+    const service = new Client({...OPTIONS, holdForMs: HANG_TIMEOUT_MS});
+    service.attach(resource, source);
+    const server = express5().use(service.middleware())
+      .post('/:id', ({params}, response) => add(Number(params.id)).then(() => response.end())).listen(0, '127.0.0.1');
+    await once(server, 'listening');
+    t.after(() => service.close().then(close).then(() => server.close().closeAllConnections()));
+    const order = (id) => client.transaction(({headers}) =>
+      fetch(`http://127.0.0.1:${server.address().port}/${id}`, {method: 'POST', headers}));
+    await order(1);
+    const opened = relay.connections();
+    for (const id of [2, 3, 4]) await order(id);
+    assert.equal(relay.connections(), opened);
+    await assertKept(resource, [1, 2, 3, 4]);
+  });
+}
 
 for (const [version, express] of Object.entries({express4, express5})) {
   const scenario = (name, body) => test(`${version}: ${name}`, async (t) => {

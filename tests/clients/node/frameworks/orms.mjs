@@ -84,10 +84,9 @@ for (const resource of RESOURCES) for (const create of Object.values(models)) {
     const down = await unreachable();
     const other = new Client({...OPTIONS, agents: down.endpoint, executeForMs: 0});
     t.after(() => other.close().then(down.close));
-    other.attach(resource, source);
+    other.attach(resource, source, {role: 'checked_by_the_agent'});
     for (const id of [1, 2, 3]) {
-      // Once its gtrid was read, a transaction enlists through the agent.
-      await assert.rejects(other.transaction((tx) => tx.gtrid && add(id).catch(ignore)), {...ABORTED, retryable: true});
+      await assert.rejects(other.transaction(() => add(id).catch(ignore)), {...ABORTED, retryable: true});
     }
     await add(4);
     await assertKept(resource, [4]);

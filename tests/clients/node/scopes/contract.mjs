@@ -1,8 +1,8 @@
 // What client.scope guarantees for every kind of source.
 import assert from 'node:assert/strict';
 import {AsyncResource} from 'node:async_hooks';
-import {ABORTED, assertKept, client, fail, gate, ignore, MARIADB_URL, observe, outside, POSTGRESQL_URL, test,
-  waitUntil} from '../system/fixture.mjs';
+import {ABORTED, assertKept, client, Client, fail, gate, HANG_TIMEOUT_MS, ignore, MARIADB_URL, observe, OPTIONS,
+  outside, POSTGRESQL_URL, test, waitUntil} from '../system/fixture.mjs';
 import {PG_STATUS_QUERY, relayTo} from '../system/relay.mjs';
 import {assertBoth, otherThan, withoutServers} from './fixture.mjs';
 import {open, withPool} from './models.mjs';
@@ -60,6 +60,23 @@ export function contract(create, resource) {
         .catch((error) => assert.match(error.message, /mine/));
     }
     await assertBoth([1, 3, 11, 13]);
+  });
+
+  test(`scope, ${resource} ${create.name}: a join keeps its connection, unless a request needs it`, async (t) => {
+    const relay = await relayTo(t, postgres ? POSTGRESQL_URL : MARIADB_URL);
+    const {source, add} = await open(t, create, resource, relay.url);
+    const service = new Client({...OPTIONS, holdForMs: 3 * HANG_TIMEOUT_MS});
+    t.after(() => service.close());
+    const order = (...ids) => client.transaction(async ({context}) => {
+      for (const id of ids) {
+        await outside(() => service.scope({[resource]: source}, (all) => add(id, all[resource]), {context}));
+      }
+    });
+    for (const id of [1, 2, 3, 4, 5]) await order(id);
+    assert(relay.connections() <= 2, 'the pool has two connections');
+    assert.equal(relay.take().filter((trip) => trip === 'COMMIT PREPARED').length, 5);
+    await order(6, 7, 8);
+    await assertKept(resource, [1, 2, 3, 4, 5, 6, 7, 8]);
   });
 
   scenario("errors have the framework's type and the database's effect", async ({add, scope}) => {

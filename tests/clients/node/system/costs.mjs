@@ -5,11 +5,16 @@ import mysql from 'mysql2/promise';
 import pg from 'pg';
 import {Channel} from '../../../../clients/node/dist/transport/channel.js';
 import {deploy} from './deployment.mjs';
-import {fail, gate, ignore, insert, MARIADB_URL, observe, POSTGRESQL_URL, test, waitUntil} from './fixture.mjs';
+import {fail, gate, ignore, insert, MARIADB_URL, observe, outside, POSTGRESQL_URL, test, waitUntil}
+  from './fixture.mjs';
 import {PG_STATUS_QUERY, relayTo} from './relay.mjs';
 
 const TWO_PHASES = ['BEGIN', 'work', 'PREPARE', 'COMMIT PREPARED'];
 const ONE_PHASE = ['BEGIN', 'work', 'check', 'COMMIT'];
+const PROMOTED = {
+  bank_pg: {pg: ['BEGIN', 'work', 'promote', 'promote', 'PREPARE', 'COMMIT PREPARED']},
+  bank_my: {my: ['BEGIN', 'work', 'promote', 'PREPARE', 'COMMIT PREPARED']},
+};
 const NOTHING = {calls: [], pg: [], my: [], agentVotes: 0, decisions: 0};
 const COUNTERS = ['assent_link_messages_total{direction="out",kind="prepare"',
   'assent_log_proposals_total{kind="decision"', 'assent_log_forced_writes_total'];
@@ -111,9 +116,23 @@ test('round trips and forced writes', async (t) => {
     const {gtrid} = tx;
     await write(attached.bank_pg)();
     assert.equal(tx.gtrid, gtrid);
-  }, {...inPostgres, calls: ['Enlist', 'Commit'], agentVotes: 1});
+  }, {...inPostgres, calls: ['AddBranch', 'Commit']});
   await steady('two attached pools', {}, write(attached.bank_my, attached.bank_pg),
-    {...both, calls: ['Enlist', 'Commit'], agentVotes: 1});
+    {...both, calls: ['AddBranch', 'Commit']});
+
+  for (const [first, second] of [['bank_pg', 'bank_my'], ['bank_my', 'bank_pg']]) {
+    const [mine, theirs] = [first, second].map((resource) => ({[resource]: pools[resource]}));
+    await steady(`a join on ${second}`, {connections: mine}, async (tx) => {
+      await write(pools[first])();
+      await outside(() => client.join(tx.context, write(pools[second]), {connections: theirs}));
+    }, {...both, calls: ['StartJoin', 'AddBranch', 'FinishJoin', 'AwaitJoin', 'Commit', 'Commit']});
+
+    await t.test(`a scope that begins in ${first} and is promoted`, async () => {
+      const scope = () => client.scope(pools, (all) => write(all[first], all[second])());
+      await scope();
+      await costs(scope, {...both, ...PROMOTED[first], calls: ['Begin', 'AddBranch', 'Commit']});
+    });
+  }
 
   const statements = () => Object.keys(pools).map((resource) => ({resource, sql: insert(++id)}));
   await steady('tx.execute', {}, (tx) => Promise.all(statements().map(({resource, sql}) => tx.execute(resource, sql))),

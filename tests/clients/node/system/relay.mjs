@@ -8,7 +8,8 @@ const NAMES = Object.entries({
   'PREPARE': /PREPARE TRANSACTION|XA PREPARE/, 'COMMIT PREPARED': /COMMIT PREPARED|XA COMMIT/, 'COMMIT': /; COMMIT/,
   'ROLLBACK': /ROLLBACK/, 'BEGIN': /BEGIN|XA START/, 'check': /pg_current_xact_id/, 'work': /items/,
   'mark': /assent.mark/, 'id': / AS id/, 'primary': /is not the primary/, 'status': / AS busy/,
-  'XA END': /XA END/, 'version': /SELECT version\(\)/, 'other': /^/,
+  'XA END': /XA END/, 'version': /SELECT version\(\)/, 'promote': /assent_names|pg_transform|timestamptz_send/,
+  'other': /^/,
 });
 
 /** Older releases of pg do not report the transaction status, so the client queries it once for each connection. */
@@ -17,17 +18,21 @@ export const PG_STATUS_QUERY = pg.Client.prototype.getTransactionStatus ? [] : [
 /**
  * @typedef {{send: () => void, sendEdited: (from: string, to: string) => void, loseRequest: () => void,
  *   loseReply: () => Promise<void>}} Trip
- * @typedef {{url: string, take: () => string[], at: (name: string, action: (trip: Trip) => unknown) => void}} Relay
+ * @typedef {{url: string, take: () => string[], at: (name: string, action: (trip: Trip) => unknown) => void,
+ *   connections: () => number}} Relay
  */
 
 /** `take` returns the round trips since its last call. `at` hands the next one of that name to `action`.
+ * `connections` counts those that were opened.
  * @type {(t: any, database: string) => Promise<Relay>} */
 export async function relayTo(t, database) {
   const url = new URL(database);
   const {hostname: host, port} = url;
   const trips = [];
   const actions = new Map();
+  let connections = 0;
   const server = createServer({noDelay: true}, (near) => {
+    ++connections;
     const far = connect({host, port, noDelay: true});
     const cut = () => { for (const socket of [near, far]) socket.destroy(); };
     for (const socket of [near, far]) socket.on('error', ignore).on('close', cut);
@@ -48,5 +53,8 @@ export async function relayTo(t, database) {
   await once(server, 'listening');
   t.after(() => { server.close(); });
   url.port = server.address().port;
-  return {url: url.href, take: () => trips.splice(0), at: (name, action) => { actions.set(name, action); }};
+  return {
+    url: url.href, take: () => trips.splice(0), at: (name, action) => { actions.set(name, action); },
+    connections: () => connections,
+  };
 }

@@ -16,7 +16,8 @@ const tls_js_1 = require("../tls.js");
 const connection_js_1 = require("./connection.js");
 const frames_js_1 = require("./frames.js");
 const FIELDS = {
-    Begin: 'begin', Commit: 'commit', Rollback: 'rollback', ReportFinished: 'reportFinished',
+    Begin: 'begin', Commit: 'commit', Rollback: 'rollback', ReportFinished: 'reportFinished', StartJoin: 'startJoin',
+    FinishJoin: 'finishJoin', AwaitJoin: 'awaitJoin', AddBranch: 'addBranch',
 };
 const FIRST_BYTE = Buffer.of(0xA5);
 const REQUEST_BYTES_MAX = 64 << 10;

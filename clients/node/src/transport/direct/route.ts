@@ -16,7 +16,8 @@ import {DirectConnection} from './connection.js';
 import {KIND} from './frames.js';
 
 const FIELDS: Readonly<Record<string, keyof ClientCall & keyof ClientAnswer>> = {
-  Begin: 'begin', Commit: 'commit', Rollback: 'rollback', ReportFinished: 'reportFinished',
+  Begin: 'begin', Commit: 'commit', Rollback: 'rollback', ReportFinished: 'reportFinished', StartJoin: 'startJoin',
+  FinishJoin: 'finishJoin', AwaitJoin: 'awaitJoin', AddBranch: 'addBranch',
 };
 const FIRST_BYTE = Buffer.of(0xA5);
 const REQUEST_BYTES_MAX = 64 << 10;

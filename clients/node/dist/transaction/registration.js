@@ -1,0 +1,73 @@
+"use strict";
+Object.defineProperty(exports, "__esModule", { value: true });
+exports.Registration = void 0;
+// Registers a connection that Begin has not named.
+const node_crypto_1 = require("node:crypto");
+const grpc_js_1 = require("@grpc/grpc-js");
+const messages_js_1 = require("../generated/messages.js");
+const agents_js_1 = require("../transport/agents.js");
+const failure_js_1 = require("../transport/failure.js");
+const work_failure_js_1 = require("../transport/work-failure.js");
+const errors_js_1 = require("../values/errors.js");
+const time_js_1 = require("../values/time.js");
+const begin_again_js_1 = require("./begin-again.js");
+class Registration {
+    fate;
+    links;
+    joinId;
+    #first;
+    /** `joinId` is set if the coordinator tracks this join. */
+    constructor(fate, links, joinId) {
+        this.fate = fate;
+        this.links = links;
+        this.joinId = joinId;
+    }
+    /** Only the agent checks `role`. Rejects with an AssentError, or Interrupted. */
+    async register(resource, held, role) {
+        const { fate, links } = this;
+        if (!this.#first && !role) {
+            const registered = await (this.#first = (0, begin_again_js_1.beginAgain)(fate, resource, held));
+            if (registered)
+                return registered;
+        }
+        await this.#first;
+        fate.pinned = true;
+        const untracked = fate.origin === 'joined' && this.joinId === undefined;
+        const added = role || untracked || links.newer.isOutdated(fate.gtrid) ? undefined : await this.#add(resource, held);
+        return added ?? this.#enlist(resource, held, role);
+    }
+    /** Undefined: the agent must enlist it. */
+    async #add(resource, { pool, session }) {
+        const { fate: { gtrid, token, origin, deadline, signal }, links: { agents, holding }, joinId } = this;
+        const finisher = origin !== 'joined' || (pool && holding.max > 0) ? 'APP' : 'AGENT';
+        const appHeld = finisher === 'APP' ? session.describeVoter() : session.describe(finisher);
+        const giveUp = new time_js_1.Deadline(Math.min(agents.retryForMs, deadline.left + agents_js_1.DEADLINE_SLACK_MS));
+        const { reply, failure } = await this.links.coordinators.call(messages_js_1.AddBranch, { gtrid, token, joinId, openId: (0, node_crypto_1.randomUUID)(), branch: { resource, appHeld } }, { giveUp, mayRepeat: failure_js_1.isPassing, signal });
+        if (reply?.branch)
+            return { ...reply.branch, finisher };
+        if (reply)
+            throw new errors_js_1.AssentError('INTERNAL', 'the reply to AddBranch has no branch', { gtrid, resource });
+        if (failure.code === grpc_js_1.status.UNIMPLEMENTED)
+            this.links.newer.noteOutdated(gtrid);
+        // The agent of an unknown resource may be starting, and Enlist waits for it.
+        if (failure.code === grpc_js_1.status.UNIMPLEMENTED || failure.reason === 'UNKNOWN_RESOURCE')
+            return undefined;
+        throw this.#failed((0, work_failure_js_1.readFailure)(failure, false, agents.retryForMs, { gtrid, resource }));
+    }
+    async #enlist(resource, { session }, role) {
+        const { fate, links } = this;
+        const finisher = fate.origin === 'joined' ? 'AGENT' : 'APP';
+        const { reply, failed } = await links.agents.first(messages_js_1.Enlist, {
+            gtrid: fate.gtrid, resource, openId: (0, node_crypto_1.randomUUID)(), appHeld: session.describe(finisher), role, token: fate.token,
+        }, resource, fate);
+        if (failed)
+            throw this.#failed(failed);
+        return { ...reply, finisher };
+    }
+    #failed({ dooms, error }) {
+        if (dooms)
+            this.fate.doom(dooms, error);
+        return error;
+    }
+}
+exports.Registration = Registration;

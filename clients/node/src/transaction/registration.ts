@@ -1,0 +1,67 @@
+// Registers a connection that Begin has not named.
+import {randomUUID} from 'node:crypto';
+import {status} from '@grpc/grpc-js';
+import type {Registered} from '../branch/branch-sql.js';
+import type {Held} from '../branch/connections.js';
+import type {Links} from '../branch/links.js';
+import {AddBranch, Enlist} from '../generated/messages.js';
+import {DEADLINE_SLACK_MS} from '../transport/agents.js';
+import {isPassing} from '../transport/failure.js';
+import {readFailure, type WorkFailure} from '../transport/work-failure.js';
+import {AssentError} from '../values/errors.js';
+import {Deadline} from '../values/time.js';
+import {beginAgain} from './begin-again.js';
+import type {State} from './state.js';
+
+export class Registration {
+  #first: Promise<unknown> | undefined;
+
+  /** `joinId` is set if the coordinator tracks this join. */
+  constructor(readonly fate: State, readonly links: Links, readonly joinId: string | undefined) {}
+
+  /** Only the agent checks `role`. Rejects with an AssentError, or Interrupted. */
+  async register(resource: string, held: Held, role: string | undefined): Promise<Registered> {
+    const {fate, links} = this;
+    if (!this.#first && !role) {
+      const registered = await (this.#first = beginAgain(fate, resource, held));
+      if (registered) return registered;
+    }
+    await this.#first;
+    fate.pinned = true;
+    const untracked = fate.origin === 'joined' && this.joinId === undefined;
+    const added = role || untracked || links.newer.isOutdated(fate.gtrid) ? undefined : await this.#add(resource, held);
+    return added ?? this.#enlist(resource, held, role);
+  }
+
+  /** Undefined: the agent must enlist it. */
+  async #add(resource: string, {pool, session}: Held): Promise<Registered | undefined> {
+    const {fate: {gtrid, token, origin, deadline, signal}, links: {agents, holding}, joinId} = this;
+    const finisher = origin !== 'joined' || (pool && holding.max > 0) ? 'APP' : 'AGENT';
+    const appHeld = finisher === 'APP' ? session.describeVoter() : session.describe(finisher);
+    const giveUp = new Deadline(Math.min(agents.retryForMs, deadline.left + DEADLINE_SLACK_MS));
+    const {reply, failure} = await this.links.coordinators.call(AddBranch,
+      {gtrid, token, joinId, openId: randomUUID(), branch: {resource, appHeld}},
+      {giveUp, mayRepeat: isPassing, signal});
+    if (reply?.branch) return {...reply.branch, finisher};
+    if (reply) throw new AssentError('INTERNAL', 'the reply to AddBranch has no branch', {gtrid, resource});
+    if (failure.code === status.UNIMPLEMENTED) this.links.newer.noteOutdated(gtrid);
+    // The agent of an unknown resource may be starting, and Enlist waits for it.
+    if (failure.code === status.UNIMPLEMENTED || failure.reason === 'UNKNOWN_RESOURCE') return undefined;
+    throw this.#failed(readFailure(failure, false, agents.retryForMs, {gtrid, resource}));
+  }
+
+  async #enlist(resource: string, {session}: Held, role: string | undefined): Promise<Registered> {
+    const {fate, links} = this;
+    const finisher = fate.origin === 'joined' ? 'AGENT' : 'APP';
+    const {reply, failed} = await links.agents.first(Enlist, {
+      gtrid: fate.gtrid, resource, openId: randomUUID(), appHeld: session.describe(finisher), role, token: fate.token,
+    }, resource, fate);
+    if (failed) throw this.#failed(failed);
+    return {...reply, finisher};
+  }
+
+  #failed({dooms, error}: WorkFailure): AssentError {
+    if (dooms) this.fate.doom(dooms, error);
+    return error;
+  }
+}
