@@ -88,6 +88,12 @@ class AsyncTransaction(Handle):
         await self._core.enlist(resource, connection, role)
 
     @operation
+    async def borrow(self, resource: str, acquire: Callable[[], Any], release: Callable[[Any], Any],
+                     *, contended: Optional[Callable[[], object]] = None) -> Any:
+        """The functions run in the event loop. The first two may return awaitables."""
+        return await self._core.borrow(resource, acquire, release, contended)
+
+    @operation
     async def lock(self, name: str, *, wait: float = 0, shared: bool = False,
                    label: str = "") -> int:
         return await self._core.lock(LockOptions(name, wait, shared, label))
@@ -144,9 +150,9 @@ class AsyncClient:
                  agents: Optional[Addresses] = None, tls: Optional[Tls] = None,
                  agent_tls: Optional[Tls] = None, patience: Patience = Patience(),
                  one_phase: Optional[bool] = None, local_first: bool = False,
-                 test_mode: bool = False) -> None:
+                 test_mode: bool = False, max_held_sessions: int = 64) -> None:
         self._shared = Shared(AsyncIo(), coordinators, agents, tls, agent_tls, patience, one_phase,
-                              local_first, test_mode)
+                              local_first, test_mode, max_held_sessions)
 
     async def __aenter__(self) -> "AsyncClient":
         return self

@@ -111,9 +111,22 @@ class Transaction(Handle):
 
     @operation
     def enlist(self, resource: str, connection: Any, *, role: str = "") -> None:
-        """Enlists a connection that was not passed to Client.transaction, by calling the resource's
-        agent. role: the connection's PostgreSQL role, if it differs from the agent's."""
+        """Enlists a connection that was not passed to Client.transaction.
+
+        role: the connection's PostgreSQL role, if it differs from the agent's. The agent then
+            checks that it could finish the branch."""
         finish(self._core.enlist(resource, connection, role))
+
+    @operation
+    def borrow(self, resource: str, acquire: Callable[[], T], release: Callable[[T], Any], *,
+               contended: Optional[Callable[[], object]] = None) -> T:
+        """Takes a connection from a pool with acquire(), enlists it and returns it. The client
+        calls release(connection) after the block; after a join, from a background thread when the
+        outcome is known. The connection may be closed by then.
+
+        contended: tells whether other work waits for the pool, so that a join gives way."""
+        connection: T = finish(self._core.borrow(resource, acquire, release, contended))
+        return connection
 
     @operation
     def lock(self, name: str, *, wait: float = 0, shared: bool = False,
@@ -178,15 +191,17 @@ class Client:
     patience: timeouts and retry periods.
     one_phase, local_first: the defaults for its transactions.
     test_mode: for unit tests. No server is contacted, and the connections of a transaction commit
-        one after another, which is not atomic."""
+        one after another, which is not atomic.
+    max_held_sessions: the number of branches that finished joins may keep, to commit them without
+        an agent. 0 turns that off."""
 
     def __init__(self, coordinators: Optional[Union[str, Sequence[str]]] = None, *,
                  agents: Optional[Addresses] = None, tls: Optional[Tls] = None,
                  agent_tls: Optional[Tls] = None, patience: Patience = Patience(),
                  one_phase: Optional[bool] = None, local_first: bool = False,
-                 test_mode: bool = False) -> None:
+                 test_mode: bool = False, max_held_sessions: int = 64) -> None:
         self._shared = Shared(BlockingIo(), coordinators, agents, tls, agent_tls, patience,
-                              one_phase, local_first, test_mode)
+                              one_phase, local_first, test_mode, max_held_sessions)
 
     def __enter__(self) -> "Client":
         return self

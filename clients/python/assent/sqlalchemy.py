@@ -30,6 +30,7 @@ from ._integrations import alchemy_common as common
 from ._integrations import alchemy_dialect, alchemy_session, starlette_responses
 from ._integrations.alchemy_errors import translating
 from ._integrations.alchemy_lease import Checkout, Lease, lease_of
+from ._integrations.alchemy_loan import loan_of
 from ._integrations.alchemy_scope import OwnScope, Settings
 from ._transaction import running
 from ._transaction.unit import Unit
@@ -141,6 +142,7 @@ class _Engines:
         if engine.dialect not in self._checkouts:
             with self._unit.working(), scope.detached():
                 new = Checkout(self._unit, resource, engine, connect())
+            new.loan = loan_of(self._unit, engine.pool, functools.partial(self._check_in, new))
             if self._unit.sealed or self._checkouts.setdefault(engine.dialect, new) is not new:
                 new.release()
         if self._unit.sealed:
@@ -206,7 +208,12 @@ class _Engines:
                     log.exception("transaction %s: a Session could not be ended", unit.gtrid)
         finally:
             for checkout in self._checkouts.values():
-                await common.run(unit, checkout.engine, checkout.release)
+                if not (checkout.loan and checkout.loan.held):
+                    await self._check_in(checkout, reusable=True)
+
+    async def _check_in(self, checkout: Checkout, reusable: bool) -> None:
+        checkout.invalid |= not reusable
+        await common.run(self._unit, checkout.engine, checkout.release)
 
 
 def _engines_of(unit: Unit) -> _Engines:

@@ -37,6 +37,9 @@ def refuse(code: grpc.StatusCode, message: str, with_detail: bool = True,
     return answer
 
 
+_UNIMPLEMENTED = refuse(grpc.StatusCode.UNIMPLEMENTED, "", with_detail=False)
+
+
 def refuse_with(code: grpc.StatusCode, details: bytes) -> Answer:
     """These bytes are the details of the error."""
     def answer(_request: Any, call: grpc.ServicerContext) -> Any:
@@ -111,8 +114,13 @@ class Coordinator(_Server, door_grpc.TransactionServiceServicer):
             [grpc.method_handlers_generic_handler("assent.v1.AdminService", {"GetStatus": status})])
 
     def Batch(self, request: Any, call: grpc.ServicerContext) -> Any:
-        return self._answer("Batch", request, call,
-                            refuse(grpc.StatusCode.UNIMPLEMENTED, "", with_detail=False))
+        return self._answer("Batch", request, call, _UNIMPLEMENTED)
+
+    def AddBranch(self, request: Any, call: grpc.ServicerContext) -> Any:
+        return self._answer("AddBranch", request, call, _UNIMPLEMENTED)
+
+    def AwaitJoin(self, request: Any, call: grpc.ServicerContext) -> Any:
+        return self._answer("AwaitJoin", request, call, _UNIMPLEMENTED)
 
     def Begin(self, request: api.BeginRequest, call: grpc.ServicerContext) -> api.BeginReply:
         def usual(request: api.BeginRequest, _call: Any) -> api.BeginReply:

@@ -14,7 +14,7 @@ from timeouts import HANG_TIMEOUT, PATIENCE
 class Closing(WithPolicy):
     def setUp(self) -> None:
         super().setUp()
-        self.enterContext(mock.patch("assent._transaction.activity._CALLBACK_WAIT", HANG_TIMEOUT))
+        self.enterContext(mock.patch("assent._transaction.activity.CLOSING_WAIT", HANG_TIMEOUT))
 
     def test_running_work_is_retried_and_new_work_is_refused(self) -> None:
         async def main() -> None:

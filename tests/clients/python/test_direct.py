@@ -6,7 +6,7 @@ from typing import Any
 from unittest import mock
 
 import grpc
-from assent._transport import direct
+from assent._transport import direct, frames
 from assent._transport.failure import read
 from assent._transport.io import BlockingIo, finish
 from assent.v1 import common_pb2, direct_pb2
@@ -66,7 +66,7 @@ class Direct(unittest.TestCase):
 
     def test_silent_server(self) -> None:
         self.call(HELLO + BEGUN)
-        with mock.patch.multiple(direct, _PING_AFTER=0, _PING_TIMEOUT=0):
+        with mock.patch.multiple(frames, _PING_AFTER=0, _PING_TIMEOUT=0):
             self.assertRaisesRegex(grpc.RpcError, "ping", self.call, b"")
 
     def test_forked_child_does_not_share_it(self) -> None:

@@ -174,10 +174,10 @@ class Denials(WithPolicy):
         app.assert_not_called()
 
     def test_callbacks_of_a_join_are_reported_as_not_run(self) -> None:
+        self.coordinator.then("AwaitJoin", DENIED)
         self.coordinator.then("Get", DENIED)
-        with self.assertLogs("assent") as logs, self.awaiting_threads("assent-background"):
-            with self.client.join(CONTEXT) as tx:
-                tx.on_commit(self.fail)
+        with self.assertLogs("assent") as logs, self.client, self.client.join(CONTEXT) as tx:
+            tx.on_commit(self.fail)
         self.assertRegex(logs.output[0], f"were not run.*{MESSAGE}")
 
     def test_attend_waits_for_the_next_begin(self) -> None:

@@ -25,6 +25,8 @@ def legacy_steps(kind: str, statements: BranchStatements, mark: str) -> BranchSt
             step.extend([check, sql] if check else [sql])
     if statements.mark:
         steps.other_session_token = f"session {mark} was reset"
+    if statements.prepare_tells:
+        steps.begin_inside.extend(statements.begin[0].split("; ")[1:])
     if statements.prepare_tells or statements.begin[:] in (["BEGIN"], [f"BEGIN {_SERIALIZABLE}"]):
         steps.marker = "SET LOCAL assent.enlisted = 'on'"
         steps.marker_check = _fail_if(

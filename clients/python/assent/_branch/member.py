@@ -23,8 +23,6 @@ _NAMES_REMEDY = ("run `assentctl doctor`, and give the application's user INSERT
 
 
 class Member(OwnBranch):
-    """Its session is not marked, so its agent votes for it."""
-
     _transaction: LocalTransaction  # Set by take().
 
     def __init__(self, io: Io, resource: str, driver: Driver, finisher: common_pb2.Finisher,
@@ -60,8 +58,9 @@ class Member(OwnBranch):
         await self.driver.hold(self._io)
         return None
 
-    def offer_vote(self) -> None:
-        pass
+    @property
+    def fits_one_phase(self) -> bool:
+        return False
 
     async def begin_locally(self) -> None:
         await self._io.shielded(self._begin_locally())
@@ -181,9 +180,14 @@ class Member(OwnBranch):
             self.guard.started, self.guard.wake = True, None
 
     async def _send_promotion(self, steps: List[str]) -> None:
+        session, mark = self.driver.session, self._promotion.statements.mark
         plain = steps[:-1] if self.driver.tells else steps
+        # On PostgreSQL a rollback removes this mark, so only a vote shows that it has lasted.
+        if mark and not (session.evidence if self.driver.tells else session.marked):
+            plain = [mark, *plain]
         for sql in self._combined(plain) if plain else ():
             await self.driver.run(self._io, sql)
+        session.marked |= bool(mark)
         if self.driver.tells:
             identity = await self.driver.tell(self._io, steps[-1:])
             if not identity:

@@ -62,6 +62,7 @@ class OwnBranch:
         self.discarded = False  # The connection was closed instead of being given back.
         self.escaped = False  # The application ended the transaction on it.
         self.missing = False  # The prepared branch was gone at its commit.
+        self.commit_refused = False  # That commit has certainly had no effect.
         self.rejected = False  # The database has rolled back at a one-phase COMMIT.
         self._io = io
         self._starting = io.lock()  # Another task may abandon the branch while it starts.
@@ -100,9 +101,13 @@ class OwnBranch:
         """Completes `held`, unless take() has done so."""
 
     def offer_vote(self) -> None:
-        """Before Begin, since only a branch that it registers can vote itself."""
+        """Before the leader registers it. A branch that an agent enlists can't vote itself."""
         if self.driver.votes:
             self.held.mark, self.held.tells = self.driver.session.mark, self.driver.tells
+
+    @property
+    def fits_one_phase(self) -> bool:
+        return self.held.tells and self.vote.verified
 
     def register(self, branch: Any) -> None:
         """`branch`: a RegisteredBranch or an EnlistReply."""
@@ -207,9 +212,24 @@ class OwnBranch:
         if self._statements.prepare_tells:
             self.vote.told(await self.driver.tell(self._io, self._statements.prepare[:]))
             return
-        for sql in self._statements.prepare[:]:
-            await self.driver.run_paused(self._io, sql)
-        self.vote.mark_checked()
+        try:
+            for sql in self._statements.prepare[:]:
+                await self.driver.run_paused(self._io, sql)
+            self.vote.mark_checked()
+        except Exception as error:
+            refused = _diagnosis(error, Phase.PREPARE).shows(self._steps.other_session_token)
+            if not (refused and await self._prepare_unmarked()):
+                raise
+
+    async def _prepare_unmarked(self) -> bool:
+        """For a session that has lost its mark unseen. False if it has lost the branch too."""
+        steps = self._steps.prepare_unmarked[:]
+        if not steps or await self._run_until_error(steps[:-1]):
+            return False
+        self.driver.session.lose_mark()
+        self.driver.session.reset()
+        await self.driver.run_paused(self._io, steps[-1])
+        return True
 
     async def _not_prepared(self, verb: str, error: Exception) -> Aborted:
         lost, found = self.driver.closed(), _diagnosis(error, Phase.PREPARE)
@@ -241,7 +261,7 @@ class OwnBranch:
 
     async def check_for_one_phase(self) -> bool:
         """Whether ticket() now allows a one-phase commit. Raises what prepare() would return."""
-        if not (self._statements.one_phase_check and self.vote.verified):
+        if not (self._statements.one_phase_check and self.fits_one_phase):
             return False
         try:
             await self.driver.before_prepare(self._io)
@@ -317,20 +337,34 @@ class OwnBranch:
         error = await self._finish(self._steps.commit)
         if error is not None:
             self.missing = self._may_be_missing(error)
+            self.commit_refused = not self.missing and self._is_refusal(error)
             log.info("%s: its connection could not commit branch %s, so the agent will: %s",
                      self.resource, self.gid, error)
         await self._give_back(error)
         return error is None
 
-    async def roll_back(self) -> None:
-        """After ABORTED."""
-        if self.state is State.PREPARED:
-            error = await self._finish(self._steps.rollback)
-            # MySQL detaches a prepared branch, so the agent may be first. The session is clean.
-            gone = error and _diagnosis(error, Phase.FINISH).has(Condition.BRANCH_MISSING)
-            await self._give_back(None if gone else error)
+    async def roll_back(self) -> bool:
+        """After ABORTED. False: the agent does it, if it is necessary."""
+        if self.state is not State.PREPARED:
+            return False
+        error = await self._finish(self._steps.rollback)
+        # MySQL detaches a prepared branch, so the agent may be first. The session is clean.
+        if error and _diagnosis(error, Phase.FINISH).has(Condition.BRANCH_MISSING):
+            error = None
+        await self._give_back(error)
+        return error is None
+
+    async def continue_on(self, driver: Driver) -> "OwnBranch":
+        """The same prepared branch on another connection, if it is not tied to its session."""
+        other = OwnBranch(self._io, self.resource, driver, self.held.finisher, None)
+        await driver.hold(self._io)
+        other.gid, other._steps, other.state = self.gid, self._steps, State.PREPARED
+        return other
 
     async def _finish(self, statements: Sequence[str]) -> Optional[Exception]:
+        return await self._run_until_error(statements)
+
+    async def _run_until_error(self, statements: Sequence[str]) -> Optional[Exception]:
         try:
             for check in statements[:-1]:
                 await self.driver.run(self._io, check)
@@ -346,6 +380,14 @@ class OwnBranch:
                            isinstance(error, OSError))
         return (unexplained or found.has(Condition.BRANCH_MISSING) or
                 found.has(Condition.PREPARED_ROLLED_BACK))
+
+    def _is_refusal(self, error: Exception) -> bool:
+        """MariaDB and MySQL can also report an error after the commit has taken effect."""
+        found = _diagnosis(error, Phase.FINISH)
+        if self._steps.tied_to_session:
+            return found.cause is BranchCause.NOT_PRIMARY
+        lost = self.driver.closed() or found.cause is BranchCause.CONNECTION_LOST
+        return bool(found.code) and not lost
 
     def trapped(self, error: Optional[BaseException]) -> bool:
         """Whether this is the error of a COMMIT that the database has refused and rolled back."""

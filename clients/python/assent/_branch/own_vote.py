@@ -10,6 +10,7 @@ class OwnVote:
         self._session = session
         self._verifier = verifier
         self._token: Optional[str] = None  # Set once the session has shown its mark.
+        self._mark = ""  # That mark. The session may get another before the agent has voted.
 
     @property
     def verified(self) -> bool:
@@ -17,18 +18,18 @@ class OwnVote:
 
     def mark_checked(self) -> None:
         """A statement has succeeded that fails without the mark."""
-        self._token = ""
+        self._token, self._mark = "", self._session.mark
 
     def told(self, value: str) -> None:
         """`value`: the result of a statement that returns the mark and a token."""
-        mark, _, token = value.partition(" ")
-        self._token = token if mark and mark == self._session.mark else None
+        self._mark, _, token = value.partition(" ")
+        self._token = token if self._mark and self._mark == self._session.mark else None
         if self._token is None and self._session.marked:
             self._session.lose_mark()
 
     def verify(self, later_evidence: str) -> None:
         """The agent has voted for this branch."""
-        if self._token is not None:
+        if self._token is not None and self._mark == self._session.mark:
             self._session.evidence[self._verifier] = later_evidence
 
     def cast(self) -> str:

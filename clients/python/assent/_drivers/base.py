@@ -7,6 +7,7 @@ from .._transport.io import Io
 from ..errors import InvalidArgument
 from . import screening
 from .exemption import exempt
+from .loan import Loan
 from .session_state import state_of
 
 IN_TRANSACTION = "the connection is already in a transaction: commit it or roll it back first"
@@ -49,6 +50,7 @@ class Driver(ABC):
     pauses = False  # run_paused() lets other branches work in the same thread.
     lazy = False  # No first use can bypass the hooks, so the branch may wait for it.
     managed = False  # It was enlisted by a framework integration.
+    loan: Optional[Loan] = None  # Set by an owner that lets a join finish the branch.
     on_begun: Optional[Callable[[], None]] = None  # Called when a lazy branch has begun.
 
     def __init__(self, connection: Any) -> None:

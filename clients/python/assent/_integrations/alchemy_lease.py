@@ -15,6 +15,7 @@ from .._branch.guard import guard_of, late_work
 from .._drivers import screening
 from .._drivers.base import Driver, begin_modes
 from .._drivers.detection import driver_of
+from .._drivers.loan import Loan
 from .._transaction.unit import Unit
 from .._transport.io import AsyncIo, finish
 from .._values import private
@@ -46,6 +47,7 @@ class Checkout:
         self.raw = pooled.driver_connection
         self.enlisted = False
         self.invalid = False
+        self.loan: Optional[Loan] = None  # Set before it is enlisted.
         self.characteristics: Dict[str, Any] = {}  # Such as isolation_level.
         self.statements = 0
         self.writes = 0
@@ -86,7 +88,7 @@ class Checkout:
         if not self.enlisted:
             with self.unit.working():
                 driver = self.driver()
-                driver.managed = True
+                driver.managed, driver.loan = True, self.loan
                 await self.unit.enlist(self.resource, driver)
             self.enlisted = True
 

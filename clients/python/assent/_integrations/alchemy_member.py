@@ -7,6 +7,7 @@ from sqlalchemy import util
 from .._branch.member import Member
 from .._drivers.base import Status
 from .._drivers.database_errors import is_database_error
+from .._drivers.loan import Loan
 from .._drivers.local import Ends
 from .._drivers.screening import why_not_serializable
 from .._transaction.unit import Unit
@@ -72,6 +73,7 @@ class Membership:
         self.dialect = pooled.dialect
         self.resource: str = self.dialect.assent_resource
         self.reusable = False  # The connection is outside any transaction again.
+        self.loan: Optional[Loan] = None  # Set before begin().
         self._member: Optional[Member] = None
         self._pooled = pooled
         self._local_name = local_name
@@ -104,7 +106,7 @@ class Membership:
         ends = Ends(self._commit_adapter, self._roll_back_adapter) if self._adapted else None
         with translating([self.dialect]):
             self._member = self.scope.wait(self.unit.use(self.resource, self._pooled.driver, ends,
-                                                         self._local_name))
+                                                         self._local_name, self.loan))
         return self._member
 
     async def _commit_adapter(self) -> None:

@@ -17,6 +17,7 @@ from .._values.log import log
 from ..errors import Aborted, AtomicityViolated, InvalidArgument, OutcomeUnknown
 from ..outcome import BranchCause
 from .alchemy_errors import as_sqlalchemy_error, translating
+from .alchemy_loan import loan_of
 from .alchemy_member import Membership, Pooled, await_
 from .alchemy_solo import Solo
 
@@ -194,6 +195,11 @@ class _Shared:
         self.transaction: Any = None
         self.membership: Optional[Membership] = None
 
+    @property
+    def held(self) -> bool:
+        """Whether the join keeps it beyond its end."""
+        return bool(self.membership and self.membership.loan and self.membership.loan.held)
+
 
 class OuterScope:
     """Each transaction of a Session is a savepoint on a connection that the unit holds. Separate
@@ -273,6 +279,9 @@ class OuterScope:
                 shared.transaction = _begin(connection)
             if not self.unit.shared.test_mode:
                 shared.membership = Membership(self, self.unit, Pooled(connection))
+                if connection is not bind:
+                    shared.membership.loan = loan_of(self.unit, bind.pool,
+                                                     functools.partial(self._check_in, shared))
                 shared.membership.begin()
         except BaseException:
             del self._shared[bind.dialect]
@@ -322,11 +331,15 @@ class OuterScope:
         # returns it to the pool, which discards it.
         for shared in self._connected():
             try:
-                if shared not in busy:
-                    await self._call(shared.bind.dialect.is_async, _close, shared)
+                if not (shared in busy or shared.held):
+                    await self._check_in(shared, reusable=True)
             except Exception:
                 log.exception("transaction %s: a connection could not be closed", self.unit.gtrid)
         self._shared.clear()
+
+    async def _check_in(self, shared: _Shared, reusable: bool) -> None:
+        """The membership knows whether its connection was closed."""
+        await self._call(shared.bind.dialect.is_async, _close, shared)
 
 
 def _begin(connection: Any) -> Any:

@@ -19,6 +19,7 @@ from ..errors import Aborted
 from ..outcome import Abort, AbortCause
 from . import django_exposure
 from .django_dormant import Dormant, dormant_of
+from .django_loans import loan_of
 from .django_scope import run_hook
 
 
@@ -71,6 +72,8 @@ def adopt(unit: Unit, given: Any, lazily: bool) -> Driver:
     if guard_of(driver.connection) is None:  # Otherwise the caller refuses it.
         driver.managed = True
         driver.lazy = lazily and wrapper.autocommit and django_exposure.sees_first_use(driver)
+        if wrapper.autocommit and not wrapper.in_atomic_block:
+            driver.loan = loan_of(unit, wrapper)
         binding = DjangoBinding(unit, wrapper)
         if driver.lazy:
             binding.begin_at_first_use(driver)
@@ -137,7 +140,7 @@ class DjangoBinding:
             with self._unit.working():
                 self._connect(dormant)
                 driver = driver_of(self._connection)
-                driver.managed = True
+                driver.managed, driver.loan = True, loan_of(self._unit, self.wrapper)
                 finish(self._unit.enlist(resource, driver))
                 self._resume(driver)
 

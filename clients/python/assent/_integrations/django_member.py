@@ -13,6 +13,7 @@ from .._transport.io import finish
 from ..errors import Aborted
 from ..outcome import Abort, AbortCause
 from .django_errors import as_django_error
+from .django_loans import loan_of
 
 # What Django's connect() and close() reset.
 _BLOCK_STATE = ("autocommit", "in_atomic_block", "savepoint_ids", "atomic_blocks", "needs_rollback",
@@ -151,7 +152,8 @@ class Membership:
         wrapper = self.wrapper
         try:
             member = finish(self._unit.use(self._resource, wrapper.driver_connection,
-                                           local_name=self._local_name))
+                                           local_name=self._local_name,
+                                           loan=loan_of(self._unit, wrapper)))
         except Aborted:
             wrapper.errors_occurred = True
             raise

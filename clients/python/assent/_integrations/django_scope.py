@@ -13,7 +13,7 @@ from .._drivers.database_errors import Diagnosis
 from .._generated.database_errors import Condition, Phase
 from .._transaction.join import JoinCore
 from .._transaction.unit import Unit
-from .._transport.io import BACKGROUND_THREAD
+from .._transport import background
 from ..errors import InvalidArgument
 from ..outcome import Outcome
 from .django_backend import ScopeMixin
@@ -25,7 +25,7 @@ def run_hook(hook: Callable[[], Any]) -> None:
     try:
         hook()
     finally:
-        if threading.current_thread().name == BACKGROUND_THREAD:
+        if threading.current_thread().name == background.THREAD_NAME:
             connections.close_all()
 
 

@@ -13,7 +13,7 @@ from .._values.log import log
 from ..errors import Unavailable
 
 # Short, because the caller of a join may be waiting for this process to exit.
-_CALLBACK_WAIT = 5.0
+CLOSING_WAIT = 5.0
 _POLL_INTERVAL = 0.01
 
 _entered: ContextVar[Tuple["Work", ...]] = ContextVar("assent_work", default=())
@@ -86,7 +86,9 @@ class Activity:
         self._running.difference_update(self._of_caller())
         while any(left(work.until) for work in self._all()):
             await self._io.sleep(_POLL_INTERVAL)
-        give_up_at = time.monotonic() + _CALLBACK_WAIT
+
+    async def drain_callbacks(self) -> None:
+        give_up_at = time.monotonic() + CLOSING_WAIT
         while left(give_up_at) and any(work.callbacks_of for work in self._all()):
             await self._io.sleep(_POLL_INTERVAL)
         for work in self._all():

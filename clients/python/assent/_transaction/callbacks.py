@@ -1,7 +1,9 @@
 """Runs on_commit callbacks once their transaction is known to have committed."""
+import time
 from contextlib import suppress
 from typing import Any, Callable, Optional, Sequence
 
+from .._transport.backoff import left
 from .._values.log import log
 from ..errors import AccessDenied
 from ..outcome import AbortCause, Outcome, Result
@@ -13,10 +15,10 @@ Callbacks = Sequence[Callable[[], Any]]
 
 async def run(shared: Shared, gtrid: str, result: Optional[Result], remaining: float,
               callbacks: Callbacks) -> None:
-    """Without a result, as after a join, waits for it in the background."""
+    """Without a result, waits for it in the background."""
     if result is None:
-        work = shared.activity.expect_callbacks(gtrid)
-        shared.io.spawn(_wait_and_run(shared, gtrid, remaining, callbacks, work), daemon=False)
+        start(shared, gtrid, None, time.monotonic() + remaining + shared.patience.commit, callbacks,
+              shared.activity.expect_callbacks(gtrid))
     elif result.committed and not result.heuristic:
         for callback in callbacks:
             try:
@@ -33,14 +35,26 @@ def not_run(gtrid: str, callbacks: Callbacks, outcome: object) -> None:
               gtrid, len(callbacks), outcome)
 
 
-async def _wait_and_run(shared: Shared, gtrid: str, remaining: float, callbacks: Callbacks,
-                        work: Work) -> None:
+def start(shared: Shared, gtrid: str, result: Optional[Result], give_up_at: float,
+          callbacks: Callbacks, work: Work) -> None:
+    """Runs them in a thread or task of their own. Without a result, that polls for one first."""
+    try:
+        shared.io.spawn(_wait_and_run(shared, gtrid, result, give_up_at, callbacks, work),
+                        daemon=False)
+    except RuntimeError as error:  # No threads are left, or the interpreter is exiting.
+        work.end()
+        not_run(gtrid, callbacks, f"not awaited ({error})")
+
+
+async def _wait_and_run(shared: Shared, gtrid: str, result: Optional[Result], give_up_at: float,
+                        callbacks: Callbacks, work: Work) -> None:
     with work:
         try:
-            result = await shared.resolve(gtrid, remaining + shared.patience.commit)
+            result = result or await shared.resolve(gtrid, left(give_up_at))
         except AccessDenied as denied:
             result = Result(gtrid, Outcome.UNKNOWN, why_unknown=str(denied))
-        if result.pending and not result.heuristic:  # Callbacks expect to see the rows.
+        # Callbacks expect to see the rows.
+        if result.committed and not (result.applied or result.heuristic):
             with suppress(AccessDenied):
                 last = await shared.watch(gtrid, shared.patience.commit,
                                           lambda status: status.heuristic or not status.pending)

@@ -6,12 +6,13 @@ import os
 import sys
 import time
 import uuid
-from typing import Any, Callable, Mapping, Optional
+from typing import Any, Callable, Dict, List, Mapping, Optional
 
 from grpc import StatusCode
 
 from .. import context
-from .._branch.own_branch import OwnBranch, each
+from .._branch.held_branch import HeldBranch
+from .._branch.own_branch import OwnBranch, State, each
 from .._drivers.connect_errors import is_connect_failure
 from .._transport.backoff import Backoff, left
 from .._transport.coordinators import is_transient, may_ask_again
@@ -25,14 +26,22 @@ from ..errors import (Aborted, AccessDenied, AlreadyCommitted, AlreadyJoined, Er
 from ..outcome import Abort, AbortCause, BranchCause, Result
 from ..v1 import common_pb2
 from ..v1 import transaction_service_pb2 as api
+from . import callbacks
+from .finished_join import FinishedJoin
+from .holding import Slot
+from .registration import Registration
 from .shared import Shared
 from .unit import Unit
 
 _RESULT_BYTES_MAX = 1 << 20
 
 
+def _is_left_to_service(own: OwnBranch) -> bool:
+    return own.state is State.PREPARED and own.held.finisher == common_pb2.FINISHER_APP
+
+
 class JoinCore(Unit):
-    finisher = common_pb2.FINISHER_AGENT  # This process does not receive the outcome.
+    finisher = common_pb2.FINISHER_AGENT  # Of the branches that it can't hold.
 
     def __init__(self, shared: Shared, carrier: context.Carrier,
                  connections: Optional[Mapping[str, Any]], key: Optional[str], fingerprint: str,
@@ -51,6 +60,9 @@ class JoinCore(Unit):
         self._tracked = True  # False if the coordinator is too old for joins.
         self._stored = b""
         self._rollback_failure = ""
+        self.holds_sessions = shared.holding.maximum > 0
+        self._held: Dict[HeldBranch, Slot] = {}  # From FinishJoin until the frameworks are done.
+        self._released: List[str] = []  # Gids that the leader still takes for this service's.
 
     def set_result(self, value: Any) -> None:
         if self._request.key:
@@ -126,18 +138,16 @@ class JoinCore(Unit):
                              result_dropped=reply.result_dropped)
 
     async def _call(self, verb: str, request: Any, patience: float) -> Any:
-        coordinators, give_up_at = self.shared.coordinators, time.monotonic() + patience
-        leader = ""
-        while True:
-            try:
-                return await coordinators.call(verb, request, give_up_at, is_transient)
-            except CallFailed as failed:
-                if failed.failure.code is not StatusCode.UNIMPLEMENTED or failed.address == leader:
-                    raise
-            # An older follower can't redirect this call, but it redirects Get.
-            await coordinators.call("Get", api.GetRequest(gtrid=self.gtrid), give_up_at,
-                                    may_ask_again)
-            leader = coordinators.leader_of(self.gtrid)
+        return await self.shared.coordinators.call_leader(verb, request,
+                                                          time.monotonic() + patience, is_transient)
+
+    async def _add_branch(self, own: OwnBranch, registration: Registration) -> Any:
+        if not self._tracked:
+            return None
+        if self.holds_sessions and own.driver.loan is not None:
+            own.held.finisher = common_pb2.FINISHER_APP
+            own.offer_vote()
+        return await registration.add(own, self._request.join_id)
 
     def _start_untracked(self) -> None:
         if self._request.key:
@@ -208,15 +218,18 @@ class JoinCore(Unit):
         self.kept = True
 
     async def _send_finish(self) -> None:
-        await self._leave_to_agents()
+        await self._hold_or_leave()
         if not self._tracked:
             return
         dropped = len(self._stored) > _RESULT_BYTES_MAX
-        request = api.FinishJoinRequest(gtrid=self.gtrid, join_id=self._request.join_id,
-                                        result=b"" if dropped else self._stored,
-                                        result_dropped=dropped, token=self.token)
+        tickets = [ticket for branch in self._held if (ticket := branch.own.ticket()) is not None]
+        request = api.FinishJoinRequest(
+            gtrid=self.gtrid, join_id=self._request.join_id, token=self.token, tickets=tickets,
+            result=b"" if dropped else self._stored, result_dropped=dropped,
+            released=self._released)
         try:
             self._note(await self._call("FinishJoin", request, self.shared.patience.commit))
+            self._released = []
         except CallFailed as failed:
             await self._roll_back(None)
             if self.result is None:
@@ -227,6 +240,33 @@ class JoinCore(Unit):
             raise self._aborted(self.result)
         if self.result is not None and not self.result.committed:
             raise self._unknown("its outcome has expired")
+
+    async def _hold_or_leave(self) -> None:
+        """Whatever becomes of FinishJoin, only FinishedJoin ends a branch that is held here."""
+        until = time.monotonic() + self.shared.patience.hold
+        for own in list(self.own):
+            loan, slot = own.driver.loan, Slot(until)
+            if loan is not None and _is_left_to_service(own) and self.shared.holding.take(slot):
+                branch = HeldBranch(own, loan)
+                self._held[branch] = slot
+                await branch.leave_join()
+                if loan.held:
+                    self.own.remove(own)
+        self._released += [own.gid for own in self.own if _is_left_to_service(own)]
+        await self._leave_to_agents()
+
+    def _needs_release(self) -> bool:
+        return bool(self._held or self._released) or super()._needs_release()
+
+    async def _follow_up(self, pending: callbacks.Callbacks) -> None:
+        if self.result is not None and not (self._held or self._released):
+            await super()._follow_up(pending)
+            return
+        finished = FinishedJoin(self.shared, self.gtrid, self.token, self._tracked)
+        finished.held, self._held = self._held, {}
+        finished.released, self._released = self._released, []
+        aborted = self._doom is not None or self.result is not None and self.result.aborted
+        finished.start([] if aborted else pending, self.remaining)
 
     def _note(self, reply: Any) -> None:
         if replies.is_settled(reply):

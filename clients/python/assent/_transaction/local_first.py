@@ -110,6 +110,7 @@ class LocalFirstCore(TransactionCore):
         own = [one for one in self.own if one.state in (State.TAKEN, State.WORKING)]
         for one in own:
             await one.identify()
+            one.offer_vote()
         timeout = self._options.timeout and max(self.remaining, 0.001)
         return Beginning(self.shared, replace(self._options, timeout=timeout), own, False,
                          promotion=True)

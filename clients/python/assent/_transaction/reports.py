@@ -5,7 +5,7 @@ import threading
 import time
 import weakref
 from collections import defaultdict
-from typing import Any, Dict, Iterable, List
+from typing import Any, Dict, Iterable, List, Sequence
 
 from .._branch import scope
 from .._transport.coordinators import Coordinators, is_transient
@@ -69,6 +69,13 @@ class Reports:
     async def send_now(self, gtrid: str) -> None:
         """For a caller that depends on the end of this transaction."""
         await self._send(self._coordinators, group_of(gtrid), [], _RETRIED_FOR)
+
+    async def add_and_send(self, gtrid: str, gids: Sequence[str]) -> None:
+        """For a called service, whose caller waits for the report."""
+        if gids:
+            with self._lock:
+                self._finished[group_of(gtrid)].update(dict.fromkeys(gids, time.monotonic()))
+            await self.send_now(gtrid)
 
     async def send_all(self) -> None:
         for group in list(self._finished):

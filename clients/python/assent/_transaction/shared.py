@@ -1,6 +1,7 @@
 """What all transactions of a client share."""
 import time
 import weakref
+from contextlib import suppress
 from dataclasses import dataclass, replace
 from typing import Callable, Optional, Sequence, Set, Union
 
@@ -15,10 +16,11 @@ from .._transport.io import Io
 from .._transport.kinds import Kinds
 from .._values import replies
 from .._values.log import log
-from ..errors import AccessDenied, InvalidArgument
+from ..errors import AccessDenied, Error, InvalidArgument
 from ..outcome import Outcome, Result
 from ..v1 import transaction_service_pb2 as api
-from .activity import Activity
+from .activity import CLOSING_WAIT, Activity
+from .holding import Holding
 from .open_joins import OpenJoins
 from .promotions import Promotions
 from .reports import Reports
@@ -38,6 +40,8 @@ class Patience:
     rollback: float = 5
     # How long a promotion waits for a leader. Meanwhile it holds a connection and its locks.
     promote: float = 2
+    # How long a finished join holds its sessions for the outcome. An agent then takes over.
+    hold: float = 2
 
     def check(self) -> None:
         for name, seconds in vars(self).items():
@@ -56,13 +60,14 @@ class Shared:
     def __init__(self, io: Io, coordinators: Optional[Union[str, Sequence[str]]],
                  agents: Optional[Addresses], tls: Optional[Tls],
                  agent_tls: Optional[Tls], patience: Patience, one_phase: Optional[bool],
-                 local_first: bool = False, test_mode: bool = False) -> None:
+                 local_first: bool, test_mode: bool, max_held_sessions: int) -> None:
         patience.check()
         for name, value in (("local_first", local_first), ("test_mode", test_mode)):
             if not isinstance(value, bool):
                 raise InvalidArgument(f"{name} is {value!r}: pass True or False")
         self.local_first = local_first
         self.test_mode = test_mode
+        self.holding = Holding(io, max_held_sessions)
         self.promotions = Promotions()
         self.one_phase = one_phase
         # Released programs combine `tls` with agents that have no certificate.
@@ -124,9 +129,25 @@ class Shared:
             return Result(gtrid, Outcome.UNKNOWN, why_unknown=failed.failure.message)
         return replies.from_get(reply)
 
+    async def verdict(self, gtrid: str, missing: Set[str]) -> Result:
+        """Only its agent can tell whether a missing branch was committed or rolled back. UNKNOWN
+        if it has not done so in time."""
+        def judged(status: Result) -> bool:
+            return status.heuristic or status.committed and not any(
+                one.gid in missing for one in status.pending)
+
+        with suppress(Error):
+            verdict = await self.watch(gtrid, self.patience.commit, judged, sorted(missing))
+            if judged(verdict):
+                return verdict
+        return Result(gtrid, Outcome.UNKNOWN, why_unknown="the agent has not confirmed the commit")
+
     async def close(self) -> None:
         with self.activity.closing():
             await self.activity.drain()
+            self.holding.expire_within(CLOSING_WAIT)
+            await self.activity.drain_callbacks()
+            await self.holding.drain()
             self.closed = True
             self.open_joins.close()
             await self.io.outside(self._leave)

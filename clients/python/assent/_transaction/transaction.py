@@ -37,12 +37,13 @@ class TransactionCore(Unit):
         self._rolling_back = False
         self._calls: Optional[Ending] = None  # Set by Begin.
         self._adopting = threading.Lock()
+        self._begun_with: Sequence[OwnBranch] = ()  # The connections that Begin has registered.
         self._tickets: List[common_pb2.Ticket] = []
         self._one_phase: Optional[OnePhaseCommit] = None
 
     async def _start(self) -> None:
         postponed = await self._take_given(may_enlist=self.shared.agents_configured)
-        # Only a connection that Begin registers can vote itself or commit in one phase.
+        # Only a connection that Begin registers can commit in one phase.
         if (postponed or any(active() for active in self.enlisters)) and self._may_defer():
             self.deferred = True
             self.deadline = time.monotonic() + (self._options.timeout or DEFAULT_TIMEOUT)
@@ -85,7 +86,7 @@ class TransactionCore(Unit):
         if not allowed or options.client_key or options.resources or self.exported or self.locking:
             return False
         eager = [one for one in own if one.guard.wake is None]
-        return len(eager) < 2 and any(one.held.tells and one.vote.verified for one in eager or own)
+        return len(eager) < 2 and any(one.fits_one_phase for one in eager or own)
 
     async def _beginning(self) -> Beginning:
         # The agent checks the role of a connection that is passed to enlist().
@@ -124,6 +125,7 @@ class TransactionCore(Unit):
         # Without a gid it was not registered, since several agents serve it: opening it does that.
         self.agent_work.registered = {one.resource: one for one in reply.branches[:planned]
                                       if one.gid}
+        self._begun_with = own
         for one, branch in zip(own, reply.branches[planned:]):
             one.register(branch)
 
@@ -137,7 +139,8 @@ class TransactionCore(Unit):
             # expect both, even if they ran no statement.
             await self._begin_branch(self.own[0])
         alone = len(used) == 1 and self.agent_work.empty and not (self.exported or self.locking)
-        if self._calls.one_phase and alone and await used[0].check_for_one_phase():
+        if (self._calls.one_phase and alone and used[0] in self._begun_with and
+                await used[0].check_for_one_phase()):
             one_phase = OnePhaseCommit(self.shared, self._calls, used[0], self._own_tickets())
             if await one_phase.ask():
                 self._refuse_after_rollback()
@@ -202,16 +205,9 @@ class TransactionCore(Unit):
         self.kept = result is not None and result.committed and not result.heuristic
 
     async def _verdict(self, missing: Set[str]) -> Result:
-        """Only its agent can tell whether a missing branch was committed or rolled back."""
-        def judged(status: Result) -> bool:
-            return status.heuristic or status.committed and not any(
-                one.gid in missing for one in status.pending)
-
-        with suppress(Error):
-            verdict = await self.shared.watch(self.gtrid, self.shared.patience.commit, judged,
-                                              sorted(missing))
-            if judged(verdict):
-                return verdict
+        verdict = await self.shared.verdict(self.gtrid, missing)
+        if verdict.heuristic or verdict.committed:
+            return verdict
         raise OutcomeUnknown(
             f"transaction {self.gtrid}: another session has ended a prepared branch, and its agent "
             f"has not confirmed the commit. Do not repeat the work: Client.outcome('{self.gtrid}') "

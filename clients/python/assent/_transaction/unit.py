@@ -3,7 +3,6 @@ the work is complete enough to count. The subclasses talk to the coordinator."""
 import functools
 import os
 import time
-import uuid
 from abc import abstractmethod
 from contextlib import asynccontextmanager, contextmanager
 from dataclasses import replace
@@ -17,18 +16,20 @@ from .._branch.patching import restore_wrappers
 from .._drivers.base import Driver
 from .._drivers.database_errors import Diagnosis, is_database_error
 from .._drivers.detection import behind_proxies, driver_of
+from .._drivers.loan import Loan
 from .._drivers.local import Ends
 from .._generated.database_errors import Condition
-from .._transport.agents import AgentFailed, explain
 from .._transport.backoff import left
 from .._values.log import log
 from .._values.options import BeginOptions
 from ..errors import Aborted, AtomicityViolated, Error, InvalidArgument, StatementError
 from ..outcome import Abort, AbortCause, BranchCause, Result
-from ..v1 import branch_service_pb2, common_pb2
+from ..v1 import common_pb2
 from ..v1.transaction_service_pb2 import RollbackRequest
 from . import callbacks, locks
 from .agent_work import AgentWork
+from .borrowing import Borrowed, call_pool
+from .registration import Registration
 from .shared import Shared
 
 # The statement that waited was cancelled, and only the coordinator knows why.
@@ -63,6 +64,7 @@ class Unit(scope.Scope):
     """Several threads or tasks may work in it at once; one of them ends it."""
 
     finisher: ClassVar["common_pb2.Finisher"]
+    holds_sessions = False  # It may keep a connection whose driver has a loan beyond its end.
     frameworks: ClassVar[Frameworks]  # Set when the package is imported.
     # Integrations that are notified of each unit as it begins.
     observers: ClassVar[List[Callable[["Unit"], object]]] = []
@@ -95,6 +97,7 @@ class Unit(scope.Scope):
         self.callbacks: List[Callable[[], Any]] = []
         self.operations: Set[object] = set()  # Those that have not returned.
         self.agent_work = AgentWork(self)
+        self._borrowed: List[Borrowed] = []
         self._options = options
         self._begun = False
         self._work = shared.activity.work(0)
@@ -193,7 +196,7 @@ class Unit(scope.Scope):
         return (await locks.acquire(self.shared, options, owner, self.token)).token
 
     async def use(self, resource: str, connection: Any, ends: Optional[Ends] = None,
-                  local_name: str = "") -> Member:
+                  local_name: str = "", loan: Optional[Loan] = None) -> Member:
         """Adds a connection that a framework owns, before its first statement. The driver is not
         intercepted, so the framework must call check_open() before each later statement.
         `local_name`: that of an XA transaction which the framework has begun with xa_id()."""
@@ -202,7 +205,7 @@ class Unit(scope.Scope):
             if any(own.driver.connection is driver.connection for own in self.own):
                 raise InvalidArgument(f"{resource}: the connection is already part of the "
                                       "transaction", gtrid=self.gtrid)
-            driver.managed = True
+            driver.managed, driver.loan = True, loan
             member = Member(self.shared.io, resource, driver, self.finisher,
                             self.shared.attendance.client, guarded=False, ends=ends)
             await (member.adopt(local_name) if local_name else member.take())
@@ -278,21 +281,51 @@ class Unit(scope.Scope):
             if not self.frameworks.claim(self, resource, connection):
                 await self._activate(await self._take(resource, connection), role)
 
+    async def borrow(self, resource: str, acquire: Callable[[], Any], release: Callable[[Any], Any],
+                     contended: Optional[Callable[[], object]]) -> Any:
+        """Enlists a connection of a pool, and returns it."""
+        for name, function in (("acquire", acquire), ("release", release),
+                               ("contended", contended or bool)):
+            if not callable(function):
+                raise InvalidArgument(f"{name} is {function!r}: pass a function")
+        io = self.shared.io
+        with scope.detached():
+            connection = await call_pool(io, acquire)
+        loan = Borrowed(io, connection, release, contended)
+        self._borrowed.append(loan)
+        try:
+            self.check_open()
+            driver = driver_of(connection)
+            driver.loan = loan
+            loan.own = await self._take(resource, driver)
+            await self._activate(loan.own)
+        finally:
+            if self.sealed and not self._in_block:  # Another thread or task has ended the unit.
+                await io.shielded(self._return_borrowed())
+        return connection
+
+    async def _return_borrowed(self) -> None:
+        with scope.detached():
+            while self._borrowed:
+                await self._borrowed.pop().end_unless_held()
+
     async def _begin_branch(self, own: OwnBranch, role: str = "") -> None:
         if not own.gid:
             await own.identify()
-            request = branch_service_pb2.EnlistRequest(
-                gtrid=self.gtrid, resource=own.resource, app_held=own.held,
-                open_id=uuid.uuid4().hex, role=role, token=self.token)
-            try:
-                _, reply = await self.shared.agents.first(own.resource, "Enlist", request,
-                                                          self.deadline)
-            except AgentFailed as failed:
-                raise explain(failed, self.gtrid, own.resource) from failed
-            self.shared.kinds.note(own.resource, reply.kind)
+            registration = Registration(self.shared, self.gtrid, self.token, self.deadline)
+            # Only an agent can check a role.
+            branch = None if role else await self._add_branch(own, registration)
+            if branch is None:
+                own.held.mark, own.held.tells, own.held.finisher = "", False, self.finisher
+                branch = await registration.enlist(own, role)
+            self.shared.kinds.note(own.resource, branch.kind)
             self.check_open()
-            own.register(reply)
+            own.register(branch)
         await own.begin(self.gtrid)
+
+    async def _add_branch(self, own: OwnBranch, registration: Registration) -> Any:
+        own.offer_vote()
+        return await registration.add(own, join_id="")
 
     async def _begin_eager_branches(self) -> None:
         for own in self.own:
@@ -429,9 +462,12 @@ class Unit(scope.Scope):
             while self.exits and not self._in_block:
                 self.exits.pop()()
         finally:
-            if self.bindings or self.callbacks:
+            if self._needs_release():
                 await self.shared.io.shielded(self._release())
         self._raise_violation()
+
+    def _needs_release(self) -> bool:
+        return bool(self.bindings or self.callbacks or self._borrowed)
 
     async def _release(self) -> None:
         with scope.detached():
@@ -440,11 +476,17 @@ class Unit(scope.Scope):
                     await self.bindings.pop(0).release(self.kept)
                 except Exception:
                     log.exception("transaction %s: cleanup failed", self.gtrid)
+            if not self._in_block:  # The body may still refer to them.
+                await self._return_borrowed()
             pending, self.callbacks = self.callbacks, []
-            if pending and self.result is None and any(own.missing for own in self.own):
-                callbacks.not_run(self.gtrid, pending, "not confirmed")
-            elif pending and self._doom is None:
-                await callbacks.run(self.shared, self.gtrid, self.result, self.remaining, pending)
+            await self._follow_up(pending)
+
+    async def _follow_up(self, pending: callbacks.Callbacks) -> None:
+        """The last step, after the frameworks have finished with the connections."""
+        if pending and self.result is None and any(own.missing for own in self.own):
+            callbacks.not_run(self.gtrid, pending, "not confirmed")
+        elif pending and self._doom is None:
+            await callbacks.run(self.shared, self.gtrid, self.result, self.remaining, pending)
 
     @property
     def _name(self) -> str:

@@ -1,7 +1,7 @@
 """Calls the coordinators: finds the leader, and retries what may be retried."""
 import copy
 from contextlib import suppress
-from typing import Any, Callable, Dict, List, NamedTuple, Optional, Sequence, Set
+from typing import Any, Callable, Dict, List, NamedTuple, Optional, Sequence, Set, Tuple
 
 import grpc
 from grpc import StatusCode
@@ -9,14 +9,15 @@ from grpc import StatusCode
 from ..errors import InvalidArgument
 from ..v1 import (admin_service_pb2_grpc, batch_service_pb2_grpc, direct_pb2_grpc,
                   lock_service_pb2_grpc, transaction_service_pb2_grpc)
+from ..v1.transaction_service_pb2 import GetRequest
 from . import greenlets
 from .backoff import Backoff, left
 from .begun_ahead import BegunAhead
 from .channels import Server, Tls, check_address, is_plain_tcp
-from .direct import DirectPool
+from .direct import PARKING_VERB, DirectPool
 from .failure import CallFailed, Failure, read
 from .io import BlockingIo, Io, OneThreadIo, finish
-from .routes import NODES_MAX, Routes, group_of
+from .routes import NODES_MAX, Routes, group_of, term_of
 
 # Seconds that dialling a node may take: its host may be down, and there are others to ask.
 _CONNECT_MAX_OF_SEVERAL = 2.0
@@ -71,6 +72,7 @@ class Coordinators:
         self._connect_max = _CONNECT_MAX_OF_SEVERAL if len(addresses) > 1 else _CONNECT_MAX
         self._routes = Routes([check_address("coordinators", address) for address in addresses])
         self._nodes: Dict[str, _Node] = {}
+        self._too_old: Dict[Tuple[str, str], str] = {}  # A leader's term, by group and method.
         self.ahead = BegunAhead()
         self.refusal = ""  # If set, every call fails with it.
         self._twin: Optional[Coordinators] = None
@@ -141,13 +143,42 @@ class Coordinators:
                 tried.clear()
                 await self._io.sleep(min(backoff.next(failure.retry_delay), remaining))
 
+    async def call_leader(self, verb: str, request: Any, give_up_at: float,
+                          may_repeat: Callable[[Failure], bool], server_wait: float = 0) -> Any:
+        """call() for a method that older nodes lack. UNIMPLEMENTED is then the leader's answer."""
+        leader = ""
+        while True:
+            try:
+                return await self.call(verb, request, give_up_at, may_repeat,
+                                       server_wait=server_wait)
+            except CallFailed as failed:
+                if failed.failure.code is not StatusCode.UNIMPLEMENTED or failed.address == leader:
+                    raise
+            # An older follower can't redirect this call, but it redirects Get.
+            await self.call("Get", GetRequest(gtrid=request.gtrid), give_up_at, may_ask_again)
+            leader = self.leader_of(request.gtrid)
+
+    async def call_newer(self, verb: str, request: Any, give_up_at: float,
+                         may_repeat: Callable[[Failure], bool], server_wait: float = 0) -> Any:
+        """Like call_leader(), but asks an older leader only once. An upgrade ends its term."""
+        key, term = (group_of(request.gtrid), verb), term_of(request.gtrid)
+        if self._too_old.get(key) == term:
+            raise CallFailed(Failure(StatusCode.UNIMPLEMENTED, f"{verb}: the leader is too old"))
+        try:
+            return await self.call_leader(verb, request, give_up_at, may_repeat, server_wait)
+        except CallFailed as failed:
+            if failed.failure.code is StatusCode.UNIMPLEMENTED:
+                self._too_old[key] = term
+            raise
+
     async def _try(self, address: str, verb: str, request: Any, timeout: float,
                    headers: Optional[Dict[str, str]]) -> Any:
         server, direct = self._node(address)
         if not headers:
             reply = direct and await direct.call(verb, request, timeout)
             if reply is None:
-                reply = await self._io.call(getattr(server.stub, verb), request, timeout)
+                call = self._io.call_parked if verb == PARKING_VERB else self._io.call
+                reply = await call(getattr(server.stub, verb), request, timeout)
                 if direct:
                     direct.note_grpc_reply()
             return reply

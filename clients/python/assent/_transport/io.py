@@ -11,7 +11,7 @@ import sys
 import threading
 import time
 import types
-from concurrent.futures import ThreadPoolExecutor
+from concurrent.futures import Future, ThreadPoolExecutor
 from typing import (Any, AsyncContextManager, Callable, Coroutine, Dict, Generator, List, Protocol,
                     Sequence, Set, Tuple, TypeVar)
 
@@ -20,13 +20,11 @@ import grpc.aio
 from grpc.experimental import ChannelOptions as Experimental
 
 from ..errors import InvalidArgument
-from . import greenlets
+from . import background, greenlets
 
 T = TypeVar("T")
 ChannelOptions = Sequence[Tuple[str, Any]]
 Metadata = Sequence[Tuple[str, Any]]
-
-BACKGROUND_THREAD = "assent-background"
 
 
 class Io(Protocol):
@@ -75,6 +73,14 @@ class Io(Protocol):
 
     def spawn(self, step: Coroutine[Any, Any, None], daemon: bool) -> None:
         """Runs the step in the background. `daemon`: its thread does not delay the exit."""
+
+    def spawn_parking(self, step: Coroutine[Any, Any, None]) -> None:
+        """Like spawn(), but the step has no thread while it waits in the next two methods. It may
+        run in the caller's thread until then. It delays the exit."""
+
+    async def park(self, future: "Future[T]") -> T: ...
+
+    async def call_parked(self, method: Any, request: Any, timeout: float) -> Any: ...
 
 
 @types.coroutine
@@ -221,7 +227,18 @@ class BlockingIo:
         """Threads start when they are created."""
 
     def spawn(self, step: Coroutine[Any, Any, None], daemon: bool) -> None:
-        threading.Thread(target=finish, args=(step,), name=BACKGROUND_THREAD, daemon=daemon).start()
+        threading.Thread(target=finish, args=(step,), name=background.THREAD_NAME,
+                         daemon=daemon).start()
+
+    def spawn_parking(self, step: Coroutine[Any, Any, None]) -> None:
+        background.start(step)
+
+    async def park(self, future: "Future[T]") -> T:
+        await background.park(future)
+        return future.result()
+
+    async def call_parked(self, method: Any, request: Any, timeout: float) -> Any:
+        return await self.park(method.future(request, timeout=timeout))
 
 
 class OneThreadIo(BlockingIo):
@@ -358,3 +375,11 @@ class AsyncIo:
         task = asyncio.ensure_future(step)
         self._tasks.add(task)
         task.add_done_callback(self._tasks.discard)
+
+    def spawn_parking(self, step: Coroutine[Any, Any, None]) -> None:
+        self.spawn(step, daemon=False)
+
+    async def park(self, future: "Future[T]") -> T:
+        return await asyncio.wrap_future(future)
+
+    call_parked = call

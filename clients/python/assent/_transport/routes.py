@@ -22,6 +22,11 @@ def group_of(gtrid: str) -> str:
     return fields[2] if len(fields) == 5 else FIRST_GROUP
 
 
+def term_of(gtrid: str) -> str:
+    """Equal for the transactions that one leader has begun in one term."""
+    return gtrid.rpartition(".")[0]
+
+
 class Routes:
     """Needs no lock: a race between threads costs at most one redirect."""
 

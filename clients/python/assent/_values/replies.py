@@ -46,6 +46,11 @@ def from_commit(gtrid: str, reply: api.CommitReply) -> Result:
         abort=_abort(reply.abort))
 
 
+def from_await_join(gtrid: str, reply: api.AwaitJoinReply) -> Result:
+    """It does not tell whether the other branches are applied."""
+    return Result(gtrid, outcome_of(reply), heuristic=reply.heuristic, abort=_abort(reply.abort))
+
+
 def from_rollback(gtrid: str, reply: api.RollbackReply) -> Result:
     return Result(gtrid, outcome_of(reply), abort=_abort(reply.abort))
 

@@ -1,18 +1,50 @@
 """The conformance driver of assent.AsyncClient, with asyncpg and aiomysql. See ../README.md."""
 import asyncio
 import contextvars
+import functools
 import os
 import re
 import signal
 from contextlib import AsyncExitStack, suppress
 from pathlib import Path
-from typing import Any, List, Optional, Sequence
+from typing import Any, Awaitable, Callable, List, Optional, Sequence
 
 import aiomysql
 import assent
 import asyncpg
 from json_lines import (PATIENCE, Message, announce, batch, begins_locally, client_options,
                         is_named, receive, run_options, send, send_error, whole_batch, with_decimal)
+
+
+class Pool:
+    def __init__(self, size: int, connect: Callable[[], Awaitable[Any]]) -> None:
+        self.waiting = False
+        self._connect = connect
+        self._opened: List[Any] = []
+        # None stands for an unopened connection.
+        self._idle: "asyncio.LifoQueue[Any]" = asyncio.LifoQueue()
+        for _ in range(size):
+            self._idle.put_nowait(None)
+
+    async def acquire(self) -> Any:
+        self.waiting = True
+        connection = await self._idle.get()
+        self.waiting = False
+        if connection is None:
+            connection = await self._connect()
+            self._opened.append(connection)
+        return connection
+
+    def release(self, connection: Any) -> None:
+        closed = connection.is_closed() if hasattr(connection, "is_closed") else connection.closed
+        self._idle.put_nowait(None if closed else connection)
+
+    async def lend(self, tx: assent.AsyncTransaction, resource: str) -> Any:
+        return await tx.borrow(resource, self.acquire, self.release, contended=lambda: self.waiting)
+
+    def close(self) -> None:
+        for connection in self._opened:
+            getattr(connection, "terminate", connection.close)()
 
 
 class Driver:
@@ -57,8 +89,13 @@ class Driver:
         await self.opened.aclose()
         self.client = assent.AsyncClient(**client_options(command))
         mariadb["db"] = mariadb.pop("database")
-        self.own = {"bank_pg": await asyncpg.connect(postgresql),
-                    "bank_my": await aiomysql.connect(**mariadb, autocommit=True)}
+        connect = {"bank_pg": functools.partial(asyncpg.connect, postgresql),
+                   "bank_my": functools.partial(aiomysql.connect, **mariadb, autocommit=True)}
+        self.own = {name: await one() for name, one in connect.items()}
+        self.pools = {name: Pool(command["lend"]["size"], one)
+                      for name, one in connect.items() if "lend" in command}
+        for pool in self.pools.values():
+            self.opened.callback(pool.close)
         self.opened.push_async_callback(self.client.close)
         self.opened.callback(self.own["bank_pg"].terminate)
         self.opened.callback(self.own["bank_my"].close)
@@ -103,6 +140,16 @@ class Driver:
         return any(closer.result() is None for closer in done)
 
     async def do_join(self, context: str, own: List[str], **options: str) -> Any:
+        async def borrowing(tx: assent.AsyncTransaction) -> Any:
+            kept = self.own
+            self.own = {**kept, **{name: await self.pools[name].lend(tx, name) for name in own}}
+            try:
+                return await self.body(tx)
+            finally:
+                self.own = kept
+
+        if self.pools:
+            return await self.client.run_joined(context, borrowing, **options)
         return await self.client.run_joined(
             context, self.body, connections={name: self.own[name] for name in own}, **options)
 

@@ -8,12 +8,40 @@ import sys
 from concurrent.futures import ThreadPoolExecutor, wait
 from contextlib import ExitStack, closing, suppress
 from pathlib import Path
-from typing import Any, List, Optional, Sequence
+from queue import LifoQueue
+from typing import Any, Callable, List, Optional, Sequence
 
 import assent
 import pymysql
 from json_lines import (PATIENCE, Message, announce, batch, begins_locally, client_options,
                         is_named, receive, run_options, send, send_error, whole_batch, with_decimal)
+
+
+class Pool:
+    def __init__(self, size: int, connect: Callable[[], Any]) -> None:
+        self.waiting = False
+        self._connect = connect
+        self._idle: "LifoQueue[Any]" = LifoQueue()  # None stands for an unopened connection.
+        for _ in range(size):
+            self._idle.put(None)
+
+    def acquire(self) -> Any:
+        self.waiting = True
+        connection = self._idle.get(timeout=PATIENCE)
+        self.waiting = False
+        return connection or self._connect()
+
+    def release(self, connection: Any) -> None:
+        is_open = getattr(connection, "open", not getattr(connection, "closed", False))
+        self._idle.put(connection if is_open else None)
+
+    def lend(self, tx: assent.Transaction, resource: str) -> Any:
+        return tx.borrow(resource, self.acquire, self.release,
+                         contended=lambda: self.waiting and self._idle.empty())
+
+    def close(self) -> None:
+        for connection in filter(None, self._idle.queue):
+            connection.close()
 
 
 class Driver:
@@ -48,10 +76,20 @@ class Driver:
     def do_connect(self, **command: Any) -> None:
         with suppress(pymysql.Error):  # It may be closed already.
             self.opened.close()
+
+        def postgresql() -> Any:
+            connection = importlib.import_module(sys.argv[1]).connect(command["postgresql"])
+            connection.autocommit = True
+            return connection
+
+        def mariadb() -> Any:
+            return pymysql.connect(**command["mariadb"], autocommit=True)
+
+        connect = {"bank_pg": postgresql, "bank_my": mariadb}
+        self.pools = {name: self.opened.enter_context(closing(Pool(command["lend"]["size"], one)))
+                      for name, one in connect.items() if "lend" in command}
         self.client = self.opened.enter_context(assent.Client(**client_options(command)))
-        self.own = {"bank_pg": importlib.import_module(sys.argv[1]).connect(command["postgresql"]),
-                    "bank_my": pymysql.connect(**command["mariadb"], autocommit=True)}
-        self.own["bank_pg"].autocommit = True
+        self.own = {name: one() for name, one in connect.items()}
         for connection in self.own.values():
             self.opened.enter_context(closing(connection))
 
@@ -95,6 +133,16 @@ class Driver:
         return any(closer.result() is None for closer in done)
 
     def do_join(self, context: str, own: List[str], **options: str) -> Any:
+        def borrowing(tx: assent.Transaction) -> Any:
+            kept = self.own
+            self.own = {**kept, **{name: self.pools[name].lend(tx, name) for name in own}}
+            try:
+                return self.body(tx)
+            finally:
+                self.own = kept
+
+        if self.pools:
+            return self.client.run_joined(context, borrowing, **options)
         return self.client.run_joined(
             context, self.body, connections={name: self.own[name] for name in own}, **options)
 

@@ -31,10 +31,13 @@ def send_error(error: BaseException) -> None:
 
 
 def client_options(command: Message) -> Message:
+    lend = command.get("lend", {})
     patience = assent.Patience(one_try=PATIENCE, begin=PATIENCE, commit=PATIENCE,
                                rollback=PATIENCE, work=command["work_ms"] / 1000,
-                               promote=command.get("promote_ms", 2000) / 1000)
-    options = {"patience": patience, "tls": command.get("tls") and assent.Tls(**command["tls"])}
+                               promote=command.get("promote_ms", 2000) / 1000,
+                               hold=lend.get("hold_ms", 2000) / 1000)
+    options = {"patience": patience, "tls": command.get("tls") and assent.Tls(**command["tls"]),
+               "max_held_sessions": lend.get("held_max", 64)}
     if command["coordinators"]:
         options.update(coordinators=command["coordinators"], agents=command["agents"])
     return options

@@ -31,7 +31,7 @@ class MeteredTest(EntriesTest):
         for connection in (self.pg, self.my):
             execute(connection, "CREATE TABLE IF NOT EXISTS tally (n int)")
         execute(self.pg, "CREATE TABLE IF NOT EXISTS deferred (n int UNIQUE INITIALLY DEFERRED)")
-        for timer in ("_transport.begun_ahead._KEPT_FOR", "_transport.direct._PING_TIMEOUT",
+        for timer in ("_transport.begun_ahead._KEPT_FOR", "_transport.frames._PING_TIMEOUT",
                       "_transport.coordinators._TRY_MIN", "_branch.own_branch._CHECK_INTERVAL",
                       "_transaction.reports._INTERVAL", "_transaction.reports._TIMEOUT"):
             self.enterContext(mock.patch(f"assent.{timer}", 60))
