@@ -2,6 +2,7 @@
 import socket
 import struct
 import unittest
+from queue import Queue
 from typing import Any
 from unittest import mock
 
@@ -14,9 +15,9 @@ from assent.v1 import transaction_service_pb2 as api
 from timeouts import HANG_TIMEOUT
 
 
-def frame(kind: int, **answer: Any) -> bytes:
+def frame(kind: int, call_id: int = 1, **answer: Any) -> bytes:
     payload = api.ClientAnswer(**answer).SerializeToString()
-    return struct.pack("<IBQ", len(payload), kind, 1) + bytes(payload)
+    return struct.pack("<IBQ", len(payload), kind, call_id) + bytes(payload)
 
 
 HELLO, PING, BEGUN = frame(1), frame(2), frame(5, begin={"gtrid": "g"})
@@ -68,6 +69,35 @@ class Direct(unittest.TestCase):
         self.call(HELLO + BEGUN)
         with mock.patch.multiple(frames, _PING_AFTER=0, _PING_TIMEOUT=0):
             self.assertRaisesRegex(grpc.RpcError, "ping", self.call, b"")
+
+    def waiting_calls(self, count: int, timeout: float = HANG_TIMEOUT) -> "Queue[Any]":
+        """Returns the queue of their results."""
+        async def wait(number: int) -> None:
+            try:
+                results.put((number, await self.pool.call("AwaitJoin", api.AwaitJoinRequest(),
+                                                          timeout)))
+            except grpc.RpcError as error:
+                results.put((number, error.code()))
+
+        results: "Queue[Any]" = Queue()
+        self.addCleanup(self.pool.close)
+        self.peer.sendall(HELLO)
+        for number in range(1, count + 1):
+            BlockingIo().spawn_parking(wait(number))
+        return results
+
+    def test_waiting_calls_share_a_connection(self) -> None:
+        results = self.waiting_calls(3)
+        for number, outcome in ((3, "OUTCOME_ABORTED"), (1, "OUTCOME_COMMITTED")):
+            self.peer.sendall(frame(5, number, await_join={"outcome": outcome}))
+            self.assertEqual(results.get(timeout=HANG_TIMEOUT),
+                             (number, api.AwaitJoinReply(outcome=outcome)))
+        self.peer.close()
+        self.assertEqual(results.get(timeout=HANG_TIMEOUT), (2, None))
+
+    def test_waiting_call_times_out(self) -> None:
+        self.assertEqual(self.waiting_calls(1, timeout=0).get(timeout=HANG_TIMEOUT),
+                         (1, grpc.StatusCode.DEADLINE_EXCEEDED))
 
     def test_forked_child_does_not_share_it(self) -> None:
         self.call(HELLO + BEGUN)

@@ -89,10 +89,10 @@ def _goes_by_proxy(target: str) -> bool:
     return not (loopback or target.startswith("unix:") or proxy_bypass(target))
 
 
-def is_plain_tcp(target: str, tls: Optional[Tls]) -> bool:
+def is_unproxied_tcp(target: str) -> bool:
     proxied = _goes_by_proxy(target) and any(
         os.environ.get(f"{scheme}_proxy") for scheme in ("grpc", "https", "http"))
-    return tls is None and not proxied and not target.startswith("unix:")
+    return not proxied and not target.startswith("unix:")
 
 
 def _options(target: str, tls: Optional[Tls], connect_max: float) -> ChannelOptions:

@@ -13,8 +13,9 @@ from ..v1.transaction_service_pb2 import GetRequest
 from . import greenlets
 from .backoff import Backoff, left
 from .begun_ahead import BegunAhead
-from .channels import Server, Tls, check_address, is_plain_tcp
+from .channels import Server, Tls, check_address, is_unproxied_tcp
 from .direct import PARKING_VERB, DirectPool
+from .encryption import context_of
 from .failure import CallFailed, Failure, read
 from .io import BlockingIo, Io, OneThreadIo, finish
 from .routes import NODES_MAX, Routes, group_of, term_of
@@ -68,6 +69,7 @@ class Coordinators:
         self._io = io
         self._tls = tls
         self._credentials = None if tls is None else tls.credentials()
+        self._context = None if tls is None else context_of(tls)
         self._try_timeout = try_timeout
         self._connect_max = _CONNECT_MAX_OF_SEVERAL if len(addresses) > 1 else _CONNECT_MAX
         self._routes = Routes([check_address("coordinators", address) for address in addresses])
@@ -92,8 +94,16 @@ class Coordinators:
         for dropped in set(self._nodes).difference(self._routes.addresses):
             self._nodes.pop(dropped, None)
         server = Server(self._io, address, self._tls, self._credentials, _Stub, self._connect_max)
-        direct = DirectPool(self._io, server) if is_plain_tcp(address, self._tls) else None
-        return self._nodes.setdefault(address, _Node(server, direct))
+        return self._nodes.setdefault(address, _Node(server, self._direct_pool(server)))
+
+    def _direct_pool(self, server: Server) -> Optional[DirectPool]:
+        if not is_unproxied_tcp(server.address):
+            return None
+        if self._tls is None:
+            return DirectPool(self._io, server)
+        if self._context is None:
+            return None
+        return DirectPool(self._io, server, self._context, self._tls.server_name)
 
     async def call(self, verb: str, request: Any, give_up_at: float,
                    may_repeat: Callable[[Failure], bool],

@@ -2,6 +2,7 @@
 fraction of grpcio's CPU time. Each carries one call at a time, so no reader thread is needed. Only
 the calls that wait at the server share one."""
 import os
+import ssl
 import time
 from collections import deque
 from typing import Any, Deque, Optional
@@ -12,6 +13,7 @@ from grpc import StatusCode
 from ..v1 import direct_pb2
 from ..v1 import transaction_service_pb2 as api
 from .channels import Server
+from .encryption import Encryption
 from .failure import RpcFailed
 from .frames import IDLE_MAX, MESSAGE, Connection
 from .io import Io
@@ -35,9 +37,13 @@ _BUSY_CALLS, _BUSY_PAUSE = 8, 1.0
 class DirectPool:
     """The connections to one node. It needs no lock: a race costs one call over gRPC."""
 
-    def __init__(self, io: Io, server: Server) -> None:
+    def __init__(self, io: Io, server: Server, context: Optional[ssl.SSLContext] = None,
+                 server_name: str = "") -> None:
+        """`context`: None without TLS. `server_name`: by default the host of the address."""
         self._io = io
         self._server = server
+        self._context = context
+        self._server_name = server_name
         self._idle: Deque[Connection] = deque()
         self._multiplexer: Optional[Multiplexer] = None
         self._calls: Deque[None] = deque()  # One entry for each running call.
@@ -103,7 +109,8 @@ class DirectPool:
             if connection is None:
                 return None
             multiplexer = self._multiplexer = Multiplexer(connection)
-        return await self._io.park(multiplexer.send(payload, timeout))
+        reply: bytes = await self._io.park(multiplexer.send(payload, timeout))
+        return reply
 
     def _take(self) -> Optional[Connection]:
         try:
@@ -120,13 +127,16 @@ class DirectPool:
             return None
         self._open_at = now + self._retry_delay
         host, _, port = self._server.address.rpartition(":")
+        host = host.strip("[]")
         try:
             offer = await self._io.call(self._server.stub.Offer, direct_pb2.DirectRequest(
                 purpose=direct_pb2.DIRECT_PURPOSE_TRANSACTIONS), _OPEN_TIMEOUT)
-            connection = Connection(self._io, await self._io.connect(
-                host.strip("[]"), int(port), _OPEN_TIMEOUT))
+            encryption = (None if self._context is None else
+                          Encryption(self._context, self._server_name or host))
+            connected = await self._io.connect(host, int(port), _OPEN_TIMEOUT)
+            connection = Connection(self._io, connected, encryption)
             await connection.open(offer.SerializeToString(), _OPEN_TIMEOUT)
-        except (grpc.RpcError, OSError):
+        except (grpc.RpcError, OSError, ValueError):  # The last for a name that ssl refuses.
             self._open_at = time.monotonic() + self._retry_delay
             self._retry_delay = min(2 * self._retry_delay, _RETRY_MAX)
             return None

@@ -8,6 +8,7 @@ from typing import NamedTuple, Optional
 from grpc import StatusCode
 
 from .backoff import left
+from .encryption import Encryption
 from .failure import RpcFailed
 from .io import Io
 
@@ -27,10 +28,11 @@ class Frame(NamedTuple):
 
 
 class Connection:
-    def __init__(self, io: Io, connected: socket.socket) -> None:
+    def __init__(self, io: Io, connected: socket.socket, encryption: Optional[Encryption]) -> None:
         self.used_at = time.monotonic()
         self.socket = connected
         self._io = io
+        self._encryption = encryption
         self._received = b""
         connected.setblocking(False)
         connected.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
@@ -42,17 +44,32 @@ class Connection:
 
     async def open(self, offer: bytes, timeout: float) -> None:
         self.socket.sendall(_FIRST_BYTE)
+        if self._encryption is not None:
+            await self._shake_hands(self._encryption, time.monotonic() + timeout)
         await self.exchange(HELLO, offer, timeout)
 
+    async def _shake_hands(self, encryption: Encryption, deadline: float) -> None:
+        received = b""
+        while not encryption.continue_handshake(received):
+            self.socket.sendall(encryption.output())
+            if not (left(deadline) and await self._io.readable(self.socket, left(deadline))):
+                raise TimeoutError
+            received = self._read()
+
     def send(self, kind: int, call_id: int, payload: bytes) -> None:
-        self.socket.sendall(_HEADER.pack(len(payload), kind, call_id) + payload)
+        data = _HEADER.pack(len(payload), kind, call_id) + payload
+        self.socket.sendall(self._encryption.encrypt(data) if self._encryption else data)
 
     def receive(self) -> None:
         """When the socket is readable."""
+        data = self._read()
+        self._received += self._encryption.decrypt(data) if self._encryption else data
+
+    def _read(self) -> bytes:
         data = self.socket.recv(1 << 16)
         if not data:
             raise ConnectionResetError
-        self._received += data
+        return data
 
     def next_frame(self) -> Optional[Frame]:
         received = self._received

@@ -1,15 +1,20 @@
 """Servers that want mutual TLS, with certificates as assentctl makes them."""
+import asyncio
 import os
 import socket
+import ssl
 import subprocess
 import tempfile
 import unittest
 from dataclasses import replace
 from pathlib import Path
-from typing import Any
+from typing import Any, List
 from unittest import mock
 
 import assent
+from assent._transport import direct, encryption
+from assent._transport.coordinators import Coordinators
+from assent._transport.frames import Connection
 from cluster import HANG_TIMEOUT, shared
 from connect import PATIENCE
 
@@ -84,6 +89,56 @@ tls_key_file = "{self.directory}/ca/node1.key"
             misnamed = self.address.replace("127.0.0.1", "[::ffff:127.0.0.1]")
             self.assertIn("failed to connect", failure(misnamed, self.address, tls=self.tls))
         self.assertEqual(["agent_tls" in line for line in logs.output], [True])
+
+    def stop_timers_of_direct_connections(self) -> None:
+        self.enterContext(mock.patch.multiple(direct, _BUSY_CALLS=1, _BUSY_PAUSE=HANG_TIMEOUT,
+                                              _OPEN_TIMEOUT=HANG_TIMEOUT, _RETRY_MIN=HANG_TIMEOUT))
+
+    def pool_of(self, client: Any) -> Any:
+        coordinators: Coordinators = client._shared.coordinators
+        return coordinators._node(self.address).direct
+
+    def test_direct_connections(self) -> None:
+        async def main() -> None:
+            async with assent.AsyncClient(self.address, tls=self.tls, patience=PATIENCE) as client:
+                async with client.transaction():
+                    pass
+                self.assertTrue(self.pool_of(client)._idle)
+
+        self.stop_timers_of_direct_connections()
+        asyncio.run(main())
+        committed = mock.Mock()
+        with assent.Client(self.address, tls=self.tls, patience=PATIENCE) as client:
+            with client.transaction() as tx, client.join(tx.headers()) as joined:
+                joined.on_commit(committed)
+            self.assertTrue(self.pool_of(client)._multiplexer.usable)
+        committed.assert_called_once()
+
+    def test_direct_connection_verifies_the_server(self) -> None:
+        """gRPC keeps the right settings, as if another server had answered the second dial."""
+        async def recorded(*arguments: Any) -> None:
+            try:
+                await opening(*arguments)
+            except OSError as error:
+                errors.append(error)
+                raise
+
+        subprocess.run([f"{BIN}/assentctl", "certs", "init", "other"], cwd=self.directory,
+                       stdout=subprocess.PIPE, check=True)
+        other_ca = encryption.context_of(
+            replace(self.tls, ca_file=f"{self.directory}/other/ca.pem"))
+        self.stop_timers_of_direct_connections()
+        opening = Connection.open
+        self.enterContext(mock.patch.object(Connection, "open", recorded))
+        for setting, value, said in (("_context", other_ca, "certificate verify failed"),
+                                     ("_server_name", "other", "Hostname mismatch")):
+            errors: List[OSError] = []
+            with assent.Client(self.address, tls=self.tls, patience=PATIENCE) as client:
+                setattr(self.pool_of(client), setting, value)
+                client.run(lambda _: None)
+                self.assertFalse(self.pool_of(client)._idle)
+            self.assertEqual([type(error) for error in errors], [ssl.SSLCertVerificationError])
+            self.assertIn(said, str(errors[0]))
 
     # The last attempt must report the failed handshake, not its own timeout.
     @mock.patch("assent._transport.coordinators._TRY_MIN", HANG_TIMEOUT)
