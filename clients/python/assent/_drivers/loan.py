@@ -1,4 +1,4 @@
-"""How the owner of a connection lets a join finish its own branch (docs/internals/held-joins.md)."""
+"""How the owner of a connection lets a join finish its branch (docs/internals/held-joins.md)."""
 from abc import ABC, abstractmethod
 from typing import Any
 

@@ -72,7 +72,7 @@ class _PooledStandIn(StandIn):
 def loan_of(unit: Unit, wrapper: Any) -> Optional[Loan]:
     """For a database whose outermost transaction is the unit. None: an agent finishes it."""
     settings = wrapper.settings_dict
-    if not (unit.holds_sessions and settings["AUTOCOMMIT"]):
+    if not (unit.holds_sessions and unit.shared.io.blocks and settings["AUTOCOMMIT"]):
         return None
     if wrapper.vendor != "postgresql":
         # A pool of another backend expects close() to return the connection.

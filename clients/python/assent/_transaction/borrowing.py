@@ -3,6 +3,8 @@ import inspect
 from typing import Any, Callable, Optional
 
 from .._branch.own_branch import OwnBranch
+from .._drivers.base import Driver
+from .._drivers.detection import driver_of
 from .._drivers.loan import Loan
 from .._transport.io import Io
 from .._values.log import log
@@ -23,16 +25,24 @@ class Borrowed(Loan):
                  contended: Optional[Callable[[], object]]) -> None:
         self.own: Optional[OwnBranch] = None
         self.observable = contended is not None
+        self._driver: Optional[Driver] = None
         self._io = io
         self._connection = connection
         self._release = release
         self._contended = contended
+
+    def driver(self) -> Driver:
+        self._driver = driver_of(self._connection)
+        self._driver.loan = self
+        return self._driver
 
     def is_contended(self) -> bool:
         return bool(self._contended and self._contended())
 
     async def end(self, reusable: bool) -> None:
         """A pool recognizes a closed connection."""
+        if self._driver is not None:  # An assent.Session is its own driver, and may be used again.
+            self._driver.loan = None
         await call_pool(self._io, self._release, self._connection)
 
     async def end_unless_held(self) -> None:

@@ -295,9 +295,7 @@ class Unit(scope.Scope):
         self._borrowed.append(loan)
         try:
             self.check_open()
-            driver = driver_of(connection)
-            driver.loan = loan
-            loan.own = await self._take(resource, driver)
+            loan.own = await self._take(resource, loan.driver())
             await self._activate(loan.own)
         finally:
             if self.sealed and not self._in_block:  # Another thread or task has ended the unit.

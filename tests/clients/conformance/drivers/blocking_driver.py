@@ -40,8 +40,9 @@ class Pool:
                          contended=lambda: self.waiting and self._idle.empty())
 
     def close(self) -> None:
-        for connection in filter(None, self._idle.queue):
-            connection.close()
+        while not self._idle.empty():
+            if connection := self._idle.get():
+                connection.close()
 
 
 class Driver:

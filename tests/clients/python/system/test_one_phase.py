@@ -411,10 +411,10 @@ class Sqlalchemy(Shared.OnePhase):
             self.assert_kept("", "")
 
     def test_gtrid_before_the_first_use(self) -> None:
-        with self.costs("Begin Enlist Commit", f"{self.work} prepare commit", decisions=1,
-                        agent_votes=1), self.client.transaction() as tx:
-            gtrid = tx.gtrid
-            self.execute(WRITE)
+        with self.costs("Begin AddBranch Commit", f"{self.work} prepare commit", decisions=1):
+            with self.client.transaction() as tx:
+                gtrid = tx.gtrid
+                self.execute(WRITE)
         self.assertEqual(tx.result.gtrid, gtrid)
 
     def test_rollback_before_the_first_use(self) -> None:

@@ -118,12 +118,13 @@ class Blocking(Transfers):
             self.transfer()
         self.assert_short_path()
 
-    def test_mark_that_mariadb_loses_unseen_costs_one_retry(self) -> None:
+    def test_mark_that_mariadb_loses_unseen_costs_an_agents_vote(self) -> None:
         self.transfer(2)
         execute(self.own["bank_my"], "SET @assent_mark = NULL")
-        work = mock.Mock(side_effect=lambda _: execute(self.own["bank_my"], insert("a")))
-        self.client.run(work, connections=self.own, retry_for=HANG_TIMEOUT)
-        self.assertEqual(work.call_count, 2)
+        with self.costs("Commit", TWO_PHASES, "begin insert prepare end primary prepare commit",
+                        decisions=1, agent_votes=1), self.client.transaction(connections=self.own):
+            execute(self.own["bank_my"], insert("a"))
+            execute(self.own["bank_pg"], WRITE)
         self.assert_kept("", "a")
 
     def test_verified_session_does_not_vote_for_a_failed_transaction(self) -> None:

@@ -407,7 +407,7 @@ class Blocks(SessionsTest):
                     raise ZeroDivisionError
         self.assert_kept("a b", "a b")
 
-    def test_join_on_mariadb_replaces_its_connection(self) -> None:
+    def test_join_on_mariadb_with_an_isolation_level(self) -> None:
         sessions = self.sessions()
         engine = self.engine("pymysql").execution_options(isolation_level="READ COMMITTED")
         for value in "ab":

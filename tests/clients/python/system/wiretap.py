@@ -22,6 +22,7 @@ class Wiretap:
     def __init__(self, port: int) -> None:
         self.before: Dict[str, Callable[[], object]] = {}
         self.after: Dict[str, Callable[[], object]] = {}
+        self.connections = 0
         self._target = ("127.0.0.1", port)
         self._requests: List[str] = []
         self._listener = socket.create_server(("127.0.0.1", 0))
@@ -41,6 +42,7 @@ class Wiretap:
         with suppress(OSError):
             while True:
                 client, _ = self._listener.accept()
+                self.connections += 1
                 threading.Thread(target=self._relay, args=(client,), daemon=True).start()
 
     def _relay(self, client: socket.socket) -> None:
