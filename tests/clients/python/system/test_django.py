@@ -419,15 +419,19 @@ class Requests(EntriesTest):
                 Client().post("/a")
         self.assert_kept("", "")
 
-    def test_agent_is_down(self) -> None:
+    def test_unreachable_agent_matters_only_with_an_older_leader(self) -> None:
         client = self.enterContext(assent.Client(
             self.cluster.coordinators, patience=replace(PATIENCE, work=0.01),
             agents=f"unix:{self.enterContext(TemporaryDirectory())}/agent"))
         with mock.patch("assent.django._transactions.client", lambda: client):
-            with self.assertRaises(assent.Aborted), self.client.transaction() as tx:
-                self.assertEqual(self.post("a", tx).status_code, 503)
+            with self.client.transaction() as tx:
+                self.assertEqual(self.post("a", tx).status_code, 201)
+            older_leader = mock.patch("assent._transaction.registration.Registration.add",
+                                      return_value=None)
+            with older_leader, self.assertRaises(assent.Aborted), self.client.transaction() as tx:
+                self.assertEqual(self.post("b", tx).status_code, 503)
         add("later")
-        self.assert_kept("later", "later")
+        self.assert_kept("a later", "a later")
 
     def call_async_view(self, how: str, asgi: bool) -> None:
         with self.client.transaction() as tx, assent.detached():

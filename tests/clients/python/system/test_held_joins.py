@@ -31,7 +31,7 @@ PG, MY = RESOURCES = "bank_pg", "bank_my"
 ALIASES = {PG: "default", MY: "stock"}
 JOIN = "Begin StartJoin AddBranch FinishJoin AwaitJoin Commit ReportFinished"
 SAVEPOINTS = "begin savepoint insert savepoint prepare commit"
-PROMOTED = "begin insert other other prepare commit"
+PROMOTED = "begin insert other other"
 Headers = Dict[str, str]
 _labels = map(str, itertools.count())  # A new label prevents a Begin ahead.
 
@@ -278,7 +278,9 @@ class DjangosOwnBackends(Shared.Django):
 
 class DjangoBackends(Shared.Django):
     engines = "assent.django.backends"
-    join_trips = {PG: "begin other insert prepare commit", MY: TWO_PHASES}
+    # Django before 4.2 needs psycopg2, which has to be told that PREPARE has ended its transaction.
+    ending = "prepare commit" if django.VERSION >= (4, 2) else "prepare begin rollback commit"
+    join_trips = {PG: f"begin other insert {ending}", MY: TWO_PHASES}
 
     def test_promoted_transaction(self) -> None:
         def transfer(first: str, second: str, between: Callable[[], object] = list) -> None:
@@ -287,8 +289,9 @@ class DjangoBackends(Shared.Django):
                 between()
                 execute(connections[ALIASES[second]], WRITE)
 
+        transfer(MY, PG)
         transfer(PG, MY)
-        with self.costs("Begin Commit", PROMOTED, TWO_PHASES, decisions=1):
+        with self.costs("Begin Commit", f"{PROMOTED} {self.ending}", TWO_PHASES, decisions=1):
             transfer(PG, MY)
         with self.costs("Begin AddBranch Commit", self.join_trips[PG],
                         "begin insert insert prepare commit", decisions=1):
@@ -363,7 +366,7 @@ class Flask(Shared.Alchemy):
                     session.connection({"bind": engine}).execute(sa.text(WRITE))
 
         transfer()
-        with self.costs("Begin Commit", PROMOTED, TWO_PHASES, decisions=1):
+        with self.costs("Begin Commit", f"{PROMOTED} prepare commit", TWO_PHASES, decisions=1):
             transfer()
 
 
