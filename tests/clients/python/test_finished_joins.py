@@ -25,8 +25,8 @@ from timeouts import HANG_TIMEOUT, PATIENCE
 GID = f"{fake.GTRID}:my"
 PREPARED = ["begin my", "end my", "prepare my"]
 EXITING = """
-import sys, assent
-with assent.Client(sys.argv[1]).join(sys.argv[2]) as tx:
+import sys, assent, timeouts
+with assent.Client(sys.argv[1], patience=timeouts.PATIENCE).join(sys.argv[2]) as tx:
     tx.borrow("my", lambda: assent.Session(1, print), lambda _: print("returned"))
 """
 
@@ -50,6 +50,8 @@ class FinishedJoins(WithServers):
         self.addCleanup(self.coordinator.stop)
         self.give_up_after(hold=HANG_TIMEOUT)
         self.enterContext(mock.patch("assent._transaction.finished_join._WAIT", 0.01))
+        for module in ("activity", "shared"):
+            self.enterContext(mock.patch(f"assent._transaction.{module}.CLOSING_WAIT", 60))
         self.my = Connection(12)
         self.returned: "Queue[List[str]]" = Queue()
 

@@ -173,6 +173,7 @@ class Denials(WithPolicy):
         self.assertIn(MESSAGE.encode(), b"".join(body))
         app.assert_not_called()
 
+    @mock.patch("assent._transaction.activity.CLOSING_WAIT", HANG_TIMEOUT)
     def test_callbacks_of_a_join_are_reported_as_not_run(self) -> None:
         self.coordinator.then("AwaitJoin", DENIED)
         self.coordinator.then("Get", DENIED)

@@ -21,5 +21,5 @@ def _with_long_keepalive(*arguments: Any) -> Any:
 mock.patch.object(channels, "_options", _with_long_keepalive).start()
 for _name in ("_transport.attendance._GOODBYE_TIMEOUT", "_transport.coordinators._TRY_MIN",
               "_transport.frames._PING_TIMEOUT", "_transaction.transaction._LEAVING",
-              "_transaction.reports._TIMEOUT"):
+              "_transaction.reports._TIMEOUT", "_transaction.holding._RELEASE_WAIT"):
     mock.patch(f"assent.{_name}", HANG_TIMEOUT).start()

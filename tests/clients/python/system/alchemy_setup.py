@@ -8,7 +8,7 @@ import assent
 import assent.sqlalchemy
 import sqlalchemy as sa
 from connect import PATIENCE, async_client
-from entries import EntriesTest, execute, require
+from entries import EntriesTest, execute, require, wait_for_checkins
 from outage import stopped_server
 from sqlalchemy.orm import declarative_base, sessionmaker
 
@@ -43,7 +43,7 @@ class SessionsTest(EntriesTest):
                         assent_resource="bank_my" if "mysql" in driver else "bank_pg", **options)
         if create is sa.create_engine:
             self.addCleanup(engine.dispose)
-            self.addCleanup(lambda: self.assertEqual(engine.pool.checkedout(), 0))
+            self.addCleanup(lambda: wait_for_checkins(engine.pool))
         return engine
 
     def sessions(self, client: Any = None, **options: Any) -> Any:

@@ -24,6 +24,11 @@ def execute(connection: Any, sql: str) -> List[Any]:
         return [row[0] for row in cursor.fetchall()] if cursor.description else []
 
 
+def wait_for_checkins(pool: Any) -> None:
+    """A join returns its connections in the background. `pool`: that of a SQLAlchemy engine."""
+    wait_until("every connection has returned", lambda: not pool.checkedout())
+
+
 def require(module: str) -> Any:
     """Imports a library only for the tests that use it."""
     return importlib.import_module(module)

@@ -12,7 +12,7 @@ import assent.sqlalchemy
 import sqlalchemy as sa
 from cluster import HANG_TIMEOUT
 from connect import async_client
-from entries import SESSION_ID, EntriesTest, execute, insert, require, sample
+from entries import SESSION_ID, EntriesTest, execute, insert, require, sample, wait_for_checkins
 from skew import READ, RESOURCES, SERIALIZABLE, count_claims
 from sqlalchemy.ext.asyncio import AsyncSession, create_async_engine
 from sqlalchemy.orm import Session, declarative_base, sessionmaker
@@ -41,7 +41,7 @@ class WithEngines(EntriesTest):
     def engine(self, driver: str, **options: Any) -> Any:
         engine = sa.create_engine(self.url(driver), future=True, **options)
         self.addCleanup(engine.dispose)
-        self.addCleanup(lambda: self.assertEqual(engine.pool.checkedout(), 0))
+        self.addCleanup(lambda: wait_for_checkins(engine.pool))
         return engine
 
     @classmethod
@@ -423,7 +423,7 @@ class Asynchronous(WithEngines, unittest.IsolatedAsyncioTestCase):
         session.add(Order(v="undone"))
         await session.flush()
         await session.rollback()
-        self.assertEqual(engine.sync_engine.pool.checkedout(), 0)
+        await asyncio.to_thread(wait_for_checkins, engine.sync_engine.pool)
 
     async def test_asyncpg(self) -> None:
         await self.exercise("asyncpg", "bank_pg")

@@ -98,6 +98,8 @@ tls_key_file = "{self.directory}/ca/node1.key"
         coordinators: Coordinators = client._shared.coordinators
         return coordinators._node(self.address).direct
 
+    @mock.patch("assent._transaction.activity.CLOSING_WAIT", HANG_TIMEOUT)
+    @mock.patch("assent._transaction.finished_join._CALL_TIMEOUT", HANG_TIMEOUT)
     def test_direct_connections(self) -> None:
         async def main() -> None:
             async with assent.AsyncClient(self.address, tls=self.tls, patience=PATIENCE) as client:
