@@ -28,7 +28,7 @@ class Client:
     idle: List["Driver"] = field(default_factory=list)
 
 
-_PYTHON_LACKS = {"pools": "only the SQLAlchemy and Django integrations use pools",
+_PYTHON_LACKS = {"pools": "only the framework integrations and tx.borrow use pools",
                  "final close": "a closed client reconnects when it is used again"}
 _SEPARATE_TLS = {"one TLS option": "agents have their own option, whose default is plaintext"}
 CLIENTS = ALL_CLIENTS = [
