@@ -43,14 +43,8 @@ public final class AssentDataSource implements DataSource {
     cluster.noteWrapped(pool);
   }
 
-  /**
-   * Whether a transaction that is expected to use this pool may borrow a spare connection before
-   * it asks for one, which shortens its commit. True by default only for a HikariDataSource. Leave
-   * it off for a data source that routes by the calling thread's state.
-   */
-  public void setBorrowAhead(boolean allowed) {
-    source.allowBorrowAhead(allowed);
-  }
+  /** Has no effect: a transaction borrows only the connections that it asks for. */
+  public void setBorrowAhead(boolean allowed) {}
 
   @Override
   public Connection getConnection() throws SQLException {

@@ -6,7 +6,6 @@ import assent.InvalidRequestException;
 import assent.internal.drivers.DatabaseErrors;
 import assent.internal.drivers.DriverConnection;
 import assent.internal.generated.ErrorTable.Phase;
-import assent.internal.transport.Background;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.SQLTransientException;
@@ -38,67 +37,29 @@ public final class ConnectionSource {
   private final boolean acceptsAnyDriver;
   private final Map<Connection, Session> sessions =
       Collections.synchronizedMap(new WeakHashMap<>());
-  private final AtomicInteger demand = new AtomicInteger(); // Borrowed or waited for.
-  private final AtomicInteger borrowed = new AtomicInteger();
-  private final AtomicInteger peak = new AtomicInteger(); // Of borrowed, since the last failure.
   private final AtomicInteger generation = new AtomicInteger();
   private volatile DriverConnection.Api api;
-  private volatile boolean borrowAhead;
 
   public ConnectionSource(String resource, DataSource pool, boolean acceptsAnyDriver) {
     this.resource = resource;
     this.pool = pool;
     this.routing = new Routing(pool);
     this.acceptsAnyDriver = acceptsAnyDriver;
-    borrowAhead = pool.getClass().getName().equals("com.zaxxer.hikari.HikariDataSource");
   }
 
   public String resource() {
     return resource;
   }
 
-  public void allowBorrowAhead(boolean allowed) {
-    borrowAhead = allowed;
-  }
-
   /** The login is null for the pool's default. */
   public Lease borrow(Login login) throws SQLException {
-    demand.incrementAndGet();
-    return obtain(login);
-  }
-
-  /** Null unless the pool has lent more connections at once before, and so should not block. */
-  public Lease borrowSpare() {
-    if (!borrowAhead) {
-      return null;
+    Lease lease = connect(login);
+    // A pool may take a while to notice a connection that a branch has had to close.
+    for (int i = 0; i < CLOSED_SKIPPED_MAX && lease.driver().isClosed(); i++) {
+      lease.discard();
+      lease = connect(login);
     }
-    if (demand.incrementAndGet() > peak.get()) {
-      demand.decrementAndGet();
-      return null;
-    }
-    try {
-      return obtain(null);
-    } catch (SQLException | RuntimeException e) {
-      Background.LOG.log(System.Logger.Level.DEBUG, resource + ": no spare connection", e);
-      return null;
-    }
-  }
-
-  private Lease obtain(Login login) throws SQLException {
-    try {
-      Lease lease = connect(login);
-      // A pool may take a while to notice a connection that a branch has had to close.
-      for (int i = 0; i < CLOSED_SKIPPED_MAX && lease.driver().isClosed(); i++) {
-        lease.discard();
-        lease = connect(login);
-      }
-      peak.accumulateAndGet(borrowed.incrementAndGet(), Math::max);
-      return lease;
-    } catch (SQLException | RuntimeException e) {
-      peak.set(0);
-      demand.decrementAndGet();
-      throw e;
-    }
+    return lease;
   }
 
   /** Before a transaction's connection is handed out again. */
@@ -145,11 +106,6 @@ public final class ConnectionSource {
       throw new InvalidRequestException(resource + ": the pool of MariaDB Connector/J "
           + "(MariaDbPoolDataSource, pool=true) is not supported: use another, such as HikariCP");
     }
-  }
-
-  void noteReturned() {
-    borrowed.decrementAndGet();
-    demand.decrementAndGet();
   }
 
   /** Changes when a connection is discarded: its server may be demoted, so all check again. */

@@ -108,14 +108,10 @@ public final class Lease {
 
   public void release() throws SQLException {
     if (references.decrementAndGet() == 0) {
-      try {
-        if (dirty) {
-          discard();
-        }
-        pooled.close();
-      } finally {
-        source.noteReturned();
+      if (dirty) {
+        discard();
       }
+      pooled.close();
     }
   }
 

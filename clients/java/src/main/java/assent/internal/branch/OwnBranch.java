@@ -137,18 +137,13 @@ public final class OwnBranch {
         () -> sql.setModes(isWaiting() ? modes : Modes.UNCHANGED));
   }
 
-  /** Reads the id of the session, unless it is known. */
-  public void identify() {
+  /** Only a branch that the leader registers can vote itself. */
+  public AppHeld describe(Finisher finisher, boolean votes) {
     step("its connection can't be enlisted", () -> {
       if (state != State.OVER) {
         sql.identifySession();
       }
     });
-  }
-
-  /** Only a branch that Begin registers can vote itself. */
-  public AppHeld describe(Finisher finisher, boolean votes) {
-    identify();
     AppHeld.Builder held = session.describe().setFinisher(finisher);
     boolean tells = lease.driver().isPostgresql();
     boolean markLasts = session.isMarked() || !tells || !guard.hasSavepoints();

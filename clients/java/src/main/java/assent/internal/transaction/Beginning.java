@@ -13,7 +13,6 @@ import assent.internal.values.Settings;
 import assent.v1.Common;
 import assent.v1.Common.AppHeld;
 import assent.v1.Common.Finisher;
-import assent.v1.Common.Reason;
 import assent.v1.TransactionServiceOuterClass.BeginReply;
 import assent.v1.TransactionServiceOuterClass.BeginRequest;
 import assent.v1.TransactionServiceOuterClass.CommitReply;
@@ -23,7 +22,6 @@ import assent.v1.TransactionServiceOuterClass.TransactionIsolation;
 import io.grpc.Status;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.Predicate;
 
 /** Obtains a transaction: from Begin, or from an earlier Commit that has begun it ahead. */
 final class Beginning {
@@ -69,16 +67,12 @@ final class Beginning {
     return request.getIsolation() == TransactionIsolation.TRANSACTION_ISOLATION_SNAPSHOT;
   }
 
-  /** If {@code tentative}, returns null as soon as the leader refuses the request. */
-  BeginReply obtain(boolean tentative) {
+  BeginReply obtain() {
     BegunAhead ahead = cluster.coordinators.ahead();
     BeginReply reply = kind == null ? null : ahead.take(kind);
     wantsNext = reply != null || kind != null && ahead.recurs(kind);
     if (reply == null) {
-      reply = call(tentative);
-      if (reply == null) {
-        return null;
-      }
+      reply = call();
       reply.getBranchesList().stream().filter(branch -> !branch.getKind().isEmpty())
           .forEach(branch -> cluster.kinds.put(branch.getResource(), branch.getKind()));
     }
@@ -86,19 +80,14 @@ final class Beginning {
     return reply;
   }
 
-  private BeginReply call(boolean tentative) {
-    Predicate<CallFailure> refused = failure -> tentative && failure.answered()
-        && failure.detail().getReason() != Reason.REASON_NOT_LEADER;
+  private BeginReply call() {
     BeginReply reply;
     try {
       PromotionGate.Call<BeginReply> begin = retryFor -> cluster.coordinators
           .call(trace.on(Verb.BEGIN), isSnapshot() ? Routes.FIRST_GROUP : null)
-          .unless(refused).send(request, retryFor);
+          .send(request, retryFor);
       reply = promotes ? cluster.promotions.pass(begin) : begin.send(cluster.timeouts.begin());
     } catch (CallFailure failure) {
-      if (refused.test(failure)) {
-        return null;
-      }
       if (isSnapshot() && failure.code() == Status.Code.FAILED_PRECONDITION) {
         throw new UnavailableException(failure.getMessage(), "", true);
       }

@@ -11,18 +11,11 @@ import assent.internal.branch.Lease;
 import assent.internal.branch.Modes;
 import assent.internal.branch.OwnBranch;
 import assent.internal.transport.Background;
-import assent.internal.transport.CallFailure;
-import assent.internal.transport.Verb;
-import assent.v1.BranchServiceOuterClass.EnlistReply;
-import assent.v1.BranchServiceOuterClass.EnlistRequest;
 import assent.v1.Common.Ticket;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.Set;
-import java.util.UUID;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
@@ -31,8 +24,6 @@ import java.util.function.Supplier;
 public final class Enlistments {
   private final Unit unit;
   private final List<OwnBranch> branches = new CopyOnWriteArrayList<>();
-  /** Those that were borrowed ahead, and that the application has not asked for. */
-  private final Set<OwnBranch> spares = ConcurrentHashMap.newKeySet();
   /** Held while a connection is taken or registered, which includes the deferred Begin. */
   final ReentrantLock lock = new ReentrantLock();
   private volatile Supplier<Modes> modes = () -> Modes.UNCHANGED;
@@ -59,16 +50,13 @@ public final class Enlistments {
   /** The unit's connection from this source, which is borrowed if necessary. */
   public OwnBranch connection(ConnectionSource source, ConnectionSource.Login login) {
     OwnBranch known = find(source, login);
-    return known != null && !spares.contains(known) ? onSameRoute(known) : locked(() -> {
+    return known != null ? onSameRoute(known) : locked(() -> {
       OwnBranch found = find(source, login);
       if (found != null) {
-        onSameRoute(found);
-        spares.remove(found);
-        return withModes(found);
+        return onSameRoute(found);
       }
-      releaseSpares(); // Waiting for a pool while holding them could deadlock.
       try {
-        return withModes(adopt(source.borrow(login), false));
+        return withModes(adopt(source.borrow(login)));
       } catch (SQLException e) {
         throw source.unavailable(e);
       }
@@ -114,7 +102,6 @@ public final class Enlistments {
       } else if (branch.isWaiting()) {
         if (unit.gtrid.isEmpty()) {
           start = UsageHistory.Start.of(branch.lease().source(), sql);
-          unit.cluster.usage.predict(start).forEach(this::borrowAhead);
           unit.ensureBegun();
         }
         begin(branch);
@@ -138,56 +125,18 @@ public final class Enlistments {
     });
   }
 
-  /** A spare is the last choice: it would not see what another connection has written. */
   private OwnBranch find(ConnectionSource source, ConnectionSource.Login login) {
-    OwnBranch spare = null;
     for (OwnBranch branch : branches) {
       if (branch.lease().isFrom(source, login)) {
-        if (!spares.contains(branch)) {
-          return branch;
-        }
-        spare = branch.isWaiting() ? branch : spare;
+        return branch;
       }
     }
-    return spare;
+    return null;
   }
 
-  private void borrowAhead(ConnectionSource source) {
-    Lease spare = find(source, null) == null ? source.borrowSpare() : null;
+  private OwnBranch adopt(Lease borrowed) {
     try {
-      if (spare != null) {
-        adopt(spare, true);
-      }
-    } catch (AssentException e) { // The transaction may not need it.
-      Background.LOG.log(System.Logger.Level.DEBUG, "a spare connection is unusable", e);
-    }
-  }
-
-  boolean isSpare(OwnBranch branch) {
-    return spares.contains(branch);
-  }
-
-  /** Returns them to their pools. Those that Begin has registered will vote read-only. */
-  void releaseSpares() {
-    if (spares.isEmpty()) {
-      return;
-    }
-    lock.lock();
-    try {
-      spares.forEach(OwnBranch::abandon);
-    } finally {
-      lock.unlock();
-    }
-  }
-
-  private OwnBranch adopt(Lease borrowed, boolean spare) {
-    try {
-      OwnBranch branch = OwnBranch.take(borrowed, true);
-      if (spare) {
-        branch.identify(); // A broken one is dropped here, and does not fail the transaction.
-        spares.add(branch);
-      }
-      return add(branch);
+      return add(OwnBranch.take(borrowed, true));
     } finally {
       borrowed.releaseQuietly();
     }
@@ -204,7 +153,7 @@ public final class Enlistments {
     throw new InvalidRequestException(unit + " has ended and accepts no more work: begin another");
   }
 
-  /** Registers the branch with its agent, unless Begin has registered it, and begins it. */
+  /** Registers the branch, unless Begin has done that, and begins it. */
   void begin(OwnBranch branch) {
     String resource = branch.resource();
     if (unit.agentWork.uses(resource)) {
@@ -218,17 +167,7 @@ public final class Enlistments {
           return;
         }
       }
-      try {
-        EnlistReply reply = unit.cluster.agents.first(unit.gtrid, resource, Verb.ENLIST,
-            EnlistRequest.newBuilder().setGtrid(unit.gtrid).setToken(unit.token)
-                .setResource(resource).setOpenId(UUID.randomUUID().toString())
-                .setAppHeld(branch.describe(unit.finisher(), false)).build(),
-            unit.deadline).reply();
-        unit.cluster.kinds.put(resource, reply.getKind());
-        branch.register(reply.getGid(), reply.getKind(), reply.getStatements());
-      } catch (CallFailure failure) {
-        throw Failures.atAgent(failure, unit.gtrid, resource);
-      }
+      Registration.register(unit, branch);
     }
     if (branch.isLocal()) {
       branch.promote();
@@ -287,11 +226,15 @@ public final class Enlistments {
     unit.cluster.background.together(usedBranches(), OwnBranch::prepare);
   }
 
+  /** Whether the last transaction with the same first statement used further connections. */
+  boolean expectsMore() {
+    return start != null && unit.cluster.usage.usedSeveral(start);
+  }
+
   /** After the work has succeeded. */
   void learnUsage() {
     if (start != null) {
-      unit.cluster.usage.learn(start,
-          used().stream().map(branch -> branch.lease().source()).toList());
+      unit.cluster.usage.learn(start, used().size() > 1);
     }
   }
 
@@ -326,7 +269,7 @@ public final class Enlistments {
     }
   }
 
-  /** In reverse order, so that a thread that waits for the first finds the others spare. */
+  /** In reverse order, so that a thread that waits for the first finds the others free. */
   void release() {
     seal();
     for (int i = branches.size() - 1; i >= 0; i--) {

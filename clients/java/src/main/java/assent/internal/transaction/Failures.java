@@ -40,6 +40,16 @@ final class Failures {
     };
   }
 
+  /** Of AddBranch. The errors are those of Enlist, where the agent passed a refusal on. */
+  static AssentException notAdded(CallFailure failure, String gtrid, String resource) {
+    if (failure.answered()) {
+      return atAgent(failure, gtrid, resource);
+    }
+    return new AbortedException(resource + ": " + failure.getMessage(), gtrid,
+        new Abort(AbortCause.BRANCH_VOTED_NO, resource, BranchCause.UNAVAILABLE, "",
+            failure.getMessage()), failure.isTransient(), null);
+  }
+
   /** Of a call to an agent. The transaction will not be committed. */
   static AssentException atAgent(CallFailure failure, String gtrid, String resource) {
     if (failure.denied()) {

@@ -8,6 +8,7 @@ import assent.AssentException;
 import assent.BranchCause;
 import assent.JoinOptions;
 import assent.Result;
+import assent.internal.branch.OwnBranch;
 import assent.internal.transport.Background;
 import assent.internal.transport.Backoff;
 import assent.internal.transport.CallFailure;
@@ -117,7 +118,12 @@ public final class JoinUnit extends Unit {
   void ensureBegun() {}
 
   @Override
-  Finisher finisher() {
+  String joinId() {
+    return joinId;
+  }
+
+  @Override
+  Finisher finisherOf(OwnBranch branch) {
     return Finisher.FINISHER_AGENT; // This process does not receive the outcome.
   }
 

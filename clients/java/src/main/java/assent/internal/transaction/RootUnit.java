@@ -60,7 +60,7 @@ public class RootUnit extends Unit {
   }
 
   @Override
-  Finisher finisher() {
+  Finisher finisherOf(OwnBranch branch) {
     return Finisher.FINISHER_APP;
   }
 
@@ -108,14 +108,9 @@ public class RootUnit extends Unit {
     // A one-phase gtrid loses presumed abort, so it is requested only where it can be used.
     boolean mayUseOnePhase = options.onePhase() && !isLocalFirst() && !options.serializable()
         && options.key().isEmpty() && options.resources().isEmpty() && !exported && !locking
-        && taken.size() == 1 && taken.get(0).mayCommitInOnePhase();
+        && taken.size() == 1 && taken.get(0).mayCommitInOnePhase() && !own.expectsMore();
     Beginning beginning = new Beginning(this, taken, mayUseOnePhase);
-    BeginReply reply = beginning.obtain(taken.stream().anyMatch(own::isSpare));
-    if (reply == null) { // A paused resource that the work may never use must not delay it.
-      own.releaseSpares();
-      sendBegin();
-      return;
-    }
+    BeginReply reply = beginning.obtain();
     token = reply.getToken();
     traceparent = beginning.traceparent();
     deadline = deadline.minimum(Deadline.after(reply.getRemainingMs(), MILLISECONDS));

@@ -24,7 +24,6 @@ public final class Scope {
     if (previous != unit) {
       if (previous != null) {
         previous.threads.decrementAndGet();
-        previous.own.releaseSpares(); // An inner transaction may need them.
         previous.cluster.scopeListeners.forEach(Listener::left);
       }
       if (unit != null) {

@@ -79,7 +79,13 @@ public abstract class Unit {
   /** Obtains the gtrid, if that was left to the first use. */
   abstract void ensureBegun();
 
-  abstract Finisher finisher();
+  /** Who is to finish a branch that is about to be registered. */
+  abstract Finisher finisherOf(OwnBranch branch);
+
+  /** Empty unless it is a join. */
+  String joinId() {
+    return "";
+  }
 
   /** Whether the next connection to be used runs its database's own transaction. */
   boolean keepsNextConnectionLocal() {

@@ -1,13 +1,12 @@
 package assent.internal.transaction;
 
 import assent.internal.branch.ConnectionSource;
-import java.util.List;
-import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Predicts the data sources of a transaction from its first statement. Only connections that Begin
- * registers can vote without their agents, and JDBC reveals them one at a time.
+ * Predicts from its first statement whether a transaction will use several connections. It then
+ * does not ask for one-phase commit, because a one-phase gtrid loses presumed abort.
  */
 final class UsageHistory {
   private static final int ENTRIES_MAX = 4096;
@@ -28,19 +27,21 @@ final class UsageHistory {
     }
   }
 
-  private final Map<Start, List<ConnectionSource>> used = new ConcurrentHashMap<>();
+  private final Set<Start> several = ConcurrentHashMap.newKeySet();
 
-  /** What the last transaction with this start has used. */
-  List<ConnectionSource> predict(Start start) {
-    return used.getOrDefault(start, List.of());
+  /** Whether the last transaction with this start has used several connections. */
+  boolean usedSeveral(Start start) {
+    return several.contains(start);
   }
 
-  void learn(Start start, List<ConnectionSource> sources) {
-    if (!sources.equals(used.get(start))) {
-      if (used.size() >= ENTRIES_MAX) {
-        used.clear();
+  void learn(Start start, boolean usedSeveral) {
+    if (!usedSeveral) {
+      several.remove(start);
+    } else if (!several.contains(start)) {
+      if (several.size() >= ENTRIES_MAX) {
+        several.clear();
       }
-      used.put(start, sources);
+      several.add(start);
     }
   }
 }

@@ -71,6 +71,11 @@ public final class Coordinators implements AutoCloseable {
     return node(routes.first(Routes.groupOf(gtrid))).server();
   }
 
+  /** Whether that node has answered AddBranch or AwaitJoin. */
+  public boolean leaderSupportsHeldJoins(String gtrid) {
+    return node(routes.first(Routes.groupOf(gtrid))).supportsHeldJoins();
+  }
+
   /** Whether Begin would now go to the leader of the transaction's group. */
   public boolean hasTurn(String gtrid) {
     return routes.first(null).equals(routes.first(Routes.groupOf(gtrid)));
@@ -102,6 +107,7 @@ public final class Coordinators implements AutoCloseable {
     private Predicate<CallFailure> mayRetry = CallFailure::isTransient;
     private Predicate<R> settled = reply -> true;
     private Duration serverWait = Duration.ZERO;
+    private Deadline replyDeadline;
 
     private Call(Verb<Q, R> verb, String group) {
       this.verb = verb;
@@ -127,6 +133,12 @@ public final class Coordinators implements AutoCloseable {
       return this;
     }
 
+    /** An attempt may wait for its reply until then, even when the time for retries has passed. */
+    public Call<Q, R> answeredBy(Deadline deadline) {
+      replyDeadline = deadline;
+      return this;
+    }
+
     /** Makes at least one attempt. */
     public R send(Q request, Duration retryFor) throws CallFailure {
       return sendEach(() -> request, retryFor);
@@ -144,7 +156,8 @@ public final class Coordinators implements AutoCloseable {
         tried.add(address);
         CallFailure failure;
         try {
-          R reply = attempt(address, requests.get(), giveUp);
+          R reply = attempt(address, requests.get(),
+              replyDeadline == null ? giveUp : replyDeadline);
           if (settled.test(reply)) {
             return reply;
           }

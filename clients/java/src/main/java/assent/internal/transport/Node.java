@@ -30,6 +30,7 @@ final class Node implements AutoCloseable {
   private final boolean plainTcp;
   private final Deque<DirectConnection> idle = new ConcurrentLinkedDeque<>();
   private final AtomicInteger connections = new AtomicInteger();
+  private final HeldJoinSupport heldJoins = new HeldJoinSupport();
   private final ReentrantLock opening = new ReentrantLock();
   private volatile boolean answering; // The last gRPC call succeeded, and nothing broke since.
   private volatile boolean closed;
@@ -45,8 +46,32 @@ final class Node implements AutoCloseable {
     return server;
   }
 
+  boolean supportsHeldJoins() {
+    return heldJoins.isConfirmed();
+  }
+
   <Q extends Message, R extends Message> R call(Verb<Q, R> verb, Q request, Deadline deadline)
       throws CallFailure {
+    if (heldJoins.lacks(verb)) {
+      throw tooOld(verb);
+    }
+    try {
+      R reply = send(verb, request, deadline);
+      heldJoins.note(verb, null);
+      return reply;
+    } catch (CallFailure failure) {
+      heldJoins.note(verb, failure);
+      throw failure;
+    }
+  }
+
+  private CallFailure tooOld(Verb<?, ?> verb) {
+    return new CallFailure(server.describe(verb) + ": the server does not implement this call",
+        Status.Code.UNIMPLEMENTED);
+  }
+
+  private <Q extends Message, R extends Message> R send(Verb<Q, R> verb, Q request,
+      Deadline deadline) throws CallFailure {
     if (plainTcp && verb.direct() != null && request.getSerializedSize() <= REQUEST_BYTES_MAX) {
       R reply = callDirectly(verb, request, deadline);
       if (reply != null) {
@@ -77,6 +102,7 @@ final class Node implements AutoCloseable {
       answer = connection.call(call.build(), deadline);
     } catch (IOException e) {
       answering = false;
+      heldJoins.forget();
       drop(connection);
       dropIdle();
       if (e instanceof DirectConnection.Silence) {

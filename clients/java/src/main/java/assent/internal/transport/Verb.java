@@ -21,8 +21,12 @@ import assent.v1.Common.RenewLeaseReply;
 import assent.v1.Common.RenewLeaseRequest;
 import assent.v1.Direct.DirectOffer;
 import assent.v1.Direct.DirectRequest;
+import assent.v1.TransactionServiceOuterClass.AddBranchReply;
+import assent.v1.TransactionServiceOuterClass.AddBranchRequest;
 import assent.v1.TransactionServiceOuterClass.AttendReply;
 import assent.v1.TransactionServiceOuterClass.AttendRequest;
+import assent.v1.TransactionServiceOuterClass.AwaitJoinReply;
+import assent.v1.TransactionServiceOuterClass.AwaitJoinRequest;
 import assent.v1.TransactionServiceOuterClass.BeginReply;
 import assent.v1.TransactionServiceOuterClass.BeginRequest;
 import assent.v1.TransactionServiceOuterClass.ClientAnswer;
@@ -79,10 +83,19 @@ public record Verb<Q extends Message, R extends Message>(
           ReportFinishedReply.parser()).ending().direct(ClientCall.Builder::setReportFinished,
           "REPORT_FINISHED", ClientAnswer::getReportFinished);
   public static final Verb<StartJoinRequest, StartJoinReply> START_JOIN =
-      of("TransactionService/StartJoin", StartJoinRequest.parser(), StartJoinReply.parser());
+      of("TransactionService/StartJoin", StartJoinRequest.parser(), StartJoinReply.parser())
+          .direct(ClientCall.Builder::setStartJoin, "START_JOIN", ClientAnswer::getStartJoin);
   public static final Verb<FinishJoinRequest, FinishJoinReply> FINISH_JOIN =
       of("TransactionService/FinishJoin", FinishJoinRequest.parser(), FinishJoinReply.parser())
-          .ending();
+          .ending()
+          .direct(ClientCall.Builder::setFinishJoin, "FINISH_JOIN", ClientAnswer::getFinishJoin);
+  public static final Verb<AwaitJoinRequest, AwaitJoinReply> AWAIT_JOIN =
+      of("TransactionService/AwaitJoin", AwaitJoinRequest.parser(), AwaitJoinReply.parser())
+          .ending()
+          .direct(ClientCall.Builder::setAwaitJoin, "AWAIT_JOIN", ClientAnswer::getAwaitJoin);
+  public static final Verb<AddBranchRequest, AddBranchReply> ADD_BRANCH =
+      of("TransactionService/AddBranch", AddBranchRequest.parser(), AddBranchReply.parser())
+          .direct(ClientCall.Builder::setAddBranch, "ADD_BRANCH", ClientAnswer::getAddBranch);
   public static final Verb<GetRequest, GetReply> GET =
       of("TransactionService/Get", GetRequest.parser(), GetReply.parser());
   public static final Verb<AttendRequest, AttendReply> ATTEND =
