@@ -449,7 +449,8 @@ public final class OwnBranch {
       clean = true;
       return null;
     } catch (SQLException | RuntimeException e) {
-      clean = !sql.steps.getTiedToSession() && DatabaseErrors.branchVanished(e);
+      clean = !sql.steps.getTiedToSession()
+          && (DatabaseErrors.branchVanished(e) || DatabaseErrors.branchBusy(e));
       return e;
     } finally {
       state = State.ENDING;
