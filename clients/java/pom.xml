@@ -66,6 +66,19 @@
       <version>4.0.1</version>
       <scope>provided</scope>
     </dependency>
+    <!-- Used only if the application has it. -->
+    <dependency>
+      <groupId>com.zaxxer</groupId>
+      <artifactId>HikariCP</artifactId>
+      <version>4.0.3</version>
+      <scope>provided</scope>
+      <exclusions>
+        <exclusion>
+          <groupId>org.slf4j</groupId>
+          <artifactId>slf4j-api</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
     <!-- Each part of Spring is used only if the application has it. -->
     <dependency>
       <groupId>org.springframework</groupId>

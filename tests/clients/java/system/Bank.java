@@ -22,8 +22,10 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Future;
@@ -92,7 +94,7 @@ abstract class Bank {
       assertNull(manager.suspend(), "the test has left a transaction on its thread");
       for (HikariDataSource pool : pools) {
         if (pool.getHikariPoolMXBean() != null) {
-          assertEquals(0, pool.getHikariPoolMXBean().getActiveConnections(), "a connection leaked");
+          waitUntil("all connections are returned", () -> active(pool) == 0);
         }
       }
     } finally {
@@ -100,6 +102,10 @@ abstract class Bank {
         opened.pop().close();
       }
     }
+  }
+
+  static int active(HikariDataSource pool) {
+    return pool.getHikariPoolMXBean().getActiveConnections();
   }
 
   <T extends AutoCloseable> T closing(T resource) {
@@ -207,6 +213,15 @@ abstract class Bank {
 
   static void assertKept(String inPostgresql, String inMariadb) throws SQLException {
     assertEquals(List.of(inPostgresql, inMariadb), List.of(kept(PG), kept(MY)));
+  }
+
+  /** Periodic checks and reports add to some transactions, so one must give this result. */
+  static <T> void assertReaches(T expected, Callable<T> transaction) throws Exception {
+    Set<T> seen = new HashSet<>();
+    for (int i = 0; i < 500 && !seen.contains(expected); i++) {
+      seen.add(transaction.call());
+    }
+    assertTrue(seen.contains(expected), seen::toString);
   }
 
   static <T extends Throwable> T assertFails(Class<T> type, String text, Executable call) {

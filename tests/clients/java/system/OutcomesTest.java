@@ -30,7 +30,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class OutcomesTest extends Bank {
   private static final Duration BRIEF = Duration.ofSeconds(3);
 
-  private static void finishByHand(String verb) throws SQLException {
+  static void finishByHand(String verb) throws SQLException {
     for (String gid : observe(PG, "SELECT gid FROM pg_prepared_xacts WHERE gid LIKE 'assent:%'")) {
       observe(PG, verb + " PREPARED '" + gid + "'");
     }

@@ -17,11 +17,19 @@ final class Relay implements AutoCloseable {
     void run() throws Exception;
   }
 
+  private static final int FRAME_HEADER_BYTES = 13;
+  /** The calls on a direct connection, by their first byte: the tag of a field of ClientCall. */
+  private static final Map<Character, String> CALLS = Map.of('\022', "Begin", '\032', "Commit",
+      '\042', "Rollback", '\052', "Get", '\062', "ReportFinished", '\122', "StartJoin",
+      '\132', "FinishJoin", '\142', "AwaitJoin", '\152', "AddBranch");
+  private static final char UNKNOWN_CALL = '\172';
+
   private final ServerSocket listener = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
   private final List<Socket> sockets = new CopyOnWriteArrayList<>();
   private final List<String> requests = new CopyOnWriteArrayList<>();
   private final Map<String, Hook> hooks = new ConcurrentHashMap<>();
   private volatile boolean losesReplies;
+  private volatile boolean olderLeader;
   private volatile String cutsAfter;
 
   Relay(String target) throws IOException {
@@ -50,6 +58,38 @@ final class Relay implements AutoCloseable {
     List<String> taken = List.copyOf(requests);
     requests.clear();
     return taken;
+  }
+
+  /** Like {@link #takeRequests}, with the names of a coordinator's calls, and without pings. */
+  List<String> takeCalls() {
+    return takeRequests().stream().filter(text -> text.length() != FRAME_HEADER_BYTES)
+        .map(Relay::callOf).toList();
+  }
+
+  private static String callOf(String text) {
+    boolean frame = text.length() > FRAME_HEADER_BYTES && text.startsWith("\0\0\5", 2);
+    return frame ? CALLS.getOrDefault(text.charAt(FRAME_HEADER_BYTES), "other") : "other";
+  }
+
+  /** How many it has accepted. */
+  int connections() {
+    return sockets.size() / 2;
+  }
+
+  /** As after a restart in a version without AddBranch and AwaitJoin, or in the current one. */
+  void actAsOlderLeader(boolean older) throws IOException {
+    olderLeader = older;
+    disconnect();
+  }
+
+  /** Renames those calls, so that the coordinator answers UNIMPLEMENTED. */
+  private static String forOlderLeader(String text) {
+    StringBuilder renamed =
+        new StringBuilder(text.replace("AddBranch", "NoSuchOne").replace("AwaitJoin", "NoSuchTwo"));
+    if (List.of("AddBranch", "AwaitJoin").contains(callOf(text))) {
+      renamed.setCharAt(FRAME_HEADER_BYTES, UNKNOWN_CALL);
+    }
+    return renamed.toString();
   }
 
   /** Once, for the next request that contains the text. */
@@ -86,7 +126,8 @@ final class Relay implements AutoCloseable {
           cutsAfter = null;
           cut.set(true);
         }
-        to.getOutputStream().write(buffer, 0, size);
+        to.getOutputStream().write(
+            (olderLeader ? forOlderLeader(text) : text).getBytes(StandardCharsets.ISO_8859_1));
       }
     }
   }

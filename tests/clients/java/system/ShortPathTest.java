@@ -2,11 +2,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import assent.Action;
 import assent.AssentDataSource;
 import com.zaxxer.hikari.HikariDataSource;
-import java.sql.Connection;
-import java.time.Duration;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.Future;
@@ -32,19 +30,17 @@ final class ShortPathTest extends Bank {
     return all.stream().map(relay -> relay.takeRequests().size()).toList();
   }
 
-  /** Periodic checks and reports add to some transactions, so one must reach the counts. */
-  private void assertReaches(List<Integer> counts, DataSource... sources) throws Exception {
-    Set<List<Integer>> seen = new HashSet<>();
-    for (int i = 0; i < 500 && !seen.contains(counts); i++) {
-      seen.add(roundTrips(sources));
-    }
-    assertTrue(seen.contains(counts), seen::toString);
+  /** Also counts the calls to the agent. */
+  private List<Object> callsOf(Action<Exception> work) throws Exception {
+    List.of(coordinator, agent).forEach(Relay::takeRequests);
+    client.run(work);
+    return List.of(coordinator.takeCalls(), agent.takeRequests().size());
   }
 
   @Test
-  void twoDatabasesNeedOneCallAndNoAgent() throws Exception {
+  void twoDatabasesNeedTwoCallsAndNoAgent() throws Exception {
     // BEGIN with the tag or XA START, the statement, PREPARE and COMMIT.
-    assertReaches(List.of(4, 4, 1, 0), pg, my);
+    assertReaches(List.of(4, 4, 2, 0), () -> roundTrips(pg, my));
     assertEquals(
         observe(PG, "SELECT count(*) FROM kept"), observe(MY, "SELECT count(*) FROM kept"));
     assertEquals(List.of(serial / 2 + ""), observe(PG, "SELECT count(*) FROM kept"));
@@ -52,7 +48,7 @@ final class ShortPathTest extends Bank {
 
   @Test
   void oneDatabaseIsNotPrepared() throws Exception {
-    assertReaches(List.of(4, 0, 1, 0), pg);
+    assertReaches(List.of(4, 0, 1, 0), () -> roundTrips(pg));
     manager.begin();
     run(pg, insert("a"));
     manager.commit();
@@ -66,14 +62,47 @@ final class ShortPathTest extends Bank {
   }
 
   @Test
-  void unusedPredictionIsHarmless() throws Exception {
-    warmUp(pg, my);
-    relays.get(MY).takeRequests();
+  void promotedTransactionNeedsNoAgent() throws Exception {
+    connect(options().localFirst(true).promotionTimeout(HANG));
+    // The promotion takes the place of the tag.
+    assertReaches(List.of(4, 4, 2, 0), () -> roundTrips(pg, my));
+    assertReaches(List.of(List.of("Begin", "AddBranch", "Commit"), 0), () -> callsOf(tx -> {
+      run(pg, insert("r" + serial));
+      tx.gtrid();
+      run(my, insert("r" + serial++));
+    }));
+  }
+
+  @Test
+  void olderLeaderEnlistsAtTheAgent() throws Exception {
+    coordinator.actAsOlderLeader(true);
+    assertReaches(List.of(List.of("Commit"), 1), () -> callsOf(tx -> write("r" + serial++)));
+    coordinator.actAsOlderLeader(false);
+    assertReaches(List.of(List.of("AddBranch", "Commit"), 0),
+        () -> callsOf(tx -> write("r" + serial++)));
+    assertEquals(List.of(serial + ""), observe(MY, "SELECT count(*) FROM kept"));
+  }
+
+  /** An odd sequence number marks such a gtrid. */
+  private boolean mayUseOnePhase(DataSource... sources) throws Exception {
     manager.begin();
-    run(pg, insert("a"));
+    for (DataSource source : sources) {
+      run(source, insert("r" + serial++));
+    }
+    String gtrid = client.current().orElseThrow().gtrid();
     manager.commit();
-    assertFalse(relays.get(MY).takeRequests().toString().contains("XA "));
-    assertKept("a", "");
+    return Character.digit(gtrid.charAt(gtrid.length() - 1), 32) % 2 == 1;
+  }
+
+  @Test
+  void transactionOnTwoDatabasesKeepsPresumedAbort() throws Exception {
+    HikariDataSource single = pool(PG);
+    single.setMaximumPoolSize(1); // Only a verified session gets such a gtrid.
+    pg = new AssentDataSource(client, PG, single);
+    assertReaches(List.of(true, false), () -> {
+      mayUseOnePhase(pg);
+      return List.of(mayUseOnePhase(pg, my), mayUseOnePhase(pg, my));
+    });
   }
 
   @Test
@@ -83,54 +112,6 @@ final class ShortPathTest extends Bank {
     write("a");
     manager.commit();
     assertTrue(relays.get(PG).takeRequests().toString().contains("PREPARE TRANSACTION"));
-    assertKept("a", "a");
-  }
-
-  @Test
-  void exhaustedPoolIsNotWaitedForAhead() throws Exception {
-    HikariDataSource single = pool(MY);
-    single.setMaximumPoolSize(1);
-    single.setConnectionTimeout(Duration.ofHours(1).toMillis());
-    my = new AssentDataSource(client, MY, single);
-    warmUp(pg, my);
-    try (Connection only = my.getConnection()) {
-      manager.begin();
-      run(pg, insert("a"));
-      manager.commit();
-      assertFalse(only.isClosed());
-    }
-    assertKept("a", "");
-  }
-
-  @Test
-  void spareIsGivenUpForAnInnerTransaction() throws Exception {
-    HikariDataSource single = pool(MY);
-    single.setMaximumPoolSize(1);
-    my = new AssentDataSource(client, MY, single);
-    warmUp(pg, my);
-    manager.begin();
-    run(pg, insert("a"));
-    assertEquals(1, single.getHikariPoolMXBean().getActiveConnections());
-    jakarta.transaction.Transaction outer = manager.suspend();
-    manager.begin();
-    write("b");
-    manager.commit();
-    manager.resume(outer);
-    run(my, insert("a"));
-    manager.commit();
-    assertKept("ab", "ab");
-  }
-
-  @Test
-  void spareDoesNotHideWritesOfAnEarlierConnection() throws Exception {
-    try (Connection earlier = my.getConnection()) {
-      warmUp(pg, my);
-      manager.begin();
-      run(pg, insert("a"));
-      run(earlier, insert("a"));
-      assertEquals(List.of("a"), run(my, "SELECT id FROM kept"));
-      manager.commit();
-    }
     assertKept("a", "a");
   }
 

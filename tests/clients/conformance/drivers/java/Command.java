@@ -9,6 +9,13 @@ import java.util.Map;
 
 /** One line of input. */
 final class Command {
+  /** The pools and limits of a service that holds its sessions. */
+  static final class Lend {
+    int size;
+    @SerializedName("held_max") int heldMax;
+    @SerializedName("hold_ms") long holdMs;
+  }
+
   String op;
   List<String> coordinators;
   Map<String, List<String>> agents;
@@ -37,6 +44,7 @@ final class Command {
   String gtrid;
   Map<String, String> tls;
   boolean pool;
+  Lend lend;
   boolean serializable;
   @SerializedName("one_phase") boolean onePhase;
   @SerializedName("local_first") boolean localFirst;

@@ -12,15 +12,17 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** One connection to each database. Unless it is pooled, it stays borrowed until the close. */
+/** A pool for each database. Unless it is pooled, its connection is borrowed until the close. */
 final class Databases {
   private final Map<String, AssentDataSource> sources = new HashMap<>();
   private final Map<String, Connection> connections = new HashMap<>();
   private final List<HikariDataSource> pools = new ArrayList<>();
   private final boolean pooled;
+  private final int poolSize;
 
   Databases(AssentClient client, Command c) {
-    pooled = c.pool;
+    pooled = c.pool || c.lend != null;
+    poolSize = c.lend == null ? 1 : c.lend.size;
     URI pg = URI.create(c.postgresql);
     open(client, "bank_pg", "jdbc:postgresql://" + pg.getHost() + ":" + pg.getPort() + pg.getPath(),
         pg.getUserInfo());
@@ -32,7 +34,7 @@ final class Databases {
     HikariDataSource pool = new HikariDataSource();
     pool.setJdbcUrl(url);
     pool.setUsername(user);
-    pool.setMaximumPoolSize(1);
+    pool.setMaximumPoolSize(poolSize);
     pools.add(pool);
     sources.put(resource, new AssentDataSource(client, resource, pool));
     if (pooled) {

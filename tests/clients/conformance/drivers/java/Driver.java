@@ -172,6 +172,9 @@ public final class Driver {
     if (c.promoteMs != null) {
       options.promotionTimeout(Duration.ofMillis(c.promoteMs));
     }
+    if (c.lend != null) {
+      options.heldSessionsMax(c.lend.heldMax).holdTimeout(Duration.ofMillis(c.lend.holdMs));
+    }
     if (!c.coordinators.isEmpty()) {
       options.coordinators(String.join(",", c.coordinators));
     }

@@ -6,7 +6,7 @@ import tempfile
 import unittest
 from pathlib import Path
 
-from cluster import shared
+from cluster import shared, wait_until
 from java_programs import JAVA, JAVAC, ROOT, example, imports, jdbc_urls
 
 BUILT = ROOT / "build/java/starter-tests"
@@ -24,7 +24,7 @@ IMPORTS = imports("assent", "com.zaxxer.hikari", "javax.sql", *(
 def environment() -> dict[str, str]:
     postgresql, mariadb = jdbc_urls(shared())
     return {**os.environ, **shared().environment(), "POSTGRESQL_JDBC_URL": postgresql,
-            "MARIADB_JDBC_URL": mariadb}
+            "MARIADB_JDBC_URL": mariadb, "LEADER": wait_until("a leader", shared().leader)}
 
 
 class Starter(unittest.TestCase):

@@ -171,7 +171,8 @@ public final class AssentClient implements AutoCloseable {
   /**
    * Refuses new work, waits for the transactions of other threads, and disconnects. It rolls back
    * the caller's own transactions, and JTA transactions that do not end within the commit timeout.
-   * An interrupt does not end the wait.
+   * Finished joins that hold connections get up to 5 s for their decisions. An interrupt does not
+   * end the wait.
    */
   @Override
   public void close() {

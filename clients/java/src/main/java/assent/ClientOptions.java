@@ -18,6 +18,8 @@ public final class ClientOptions {
   private boolean localFirst;
   private boolean testMode;
   private Duration promotionTimeout = Duration.ofSeconds(2);
+  private int heldSessionsMax = 64;
+  private Duration holdTimeout = Duration.ofSeconds(2);
 
   /** HOST:PORT, separated by commas. Default: $ASSENT_COORDINATORS, or 127.0.0.1:7400. */
   public ClientOptions coordinators(String addresses) {
@@ -117,6 +119,32 @@ public final class ClientOptions {
 
   public Duration promotionTimeout() {
     return promotionTimeout;
+  }
+
+  /**
+   * How many connections finished joins may keep until their callers decide. Agents finish the
+   * branches of the others. 0 turns holding off. Default: 64.
+   */
+  public ClientOptions heldSessionsMax(int value) {
+    if (value < 0) {
+      throw new InvalidRequestException("heldSessionsMax is " + value + ": pass 0 or more");
+    }
+    heldSessionsMax = value;
+    return this;
+  }
+
+  public int heldSessionsMax() {
+    return heldSessionsMax;
+  }
+
+  /** How long a finished join keeps its connections for the decision. Default: 2 s. */
+  public ClientOptions holdTimeout(Duration value) {
+    holdTimeout = Checks.duration("holdTimeout", value, Duration.ofMillis(1), Duration.ofDays(1));
+    return this;
+  }
+
+  public Duration holdTimeout() {
+    return holdTimeout;
   }
 
   /**

@@ -45,6 +45,9 @@ final class BadInputTest {
         "label has 130 bytes: pass 0 to 128", refusal(() -> options.label("é".repeat(65))));
     assertTrue(refusal(() -> options.timeout(Duration.ofSeconds(-1))).contains("PT-1S"));
     assertEquals("", options.label());
+    assertEquals("heldSessionsMax is -1: pass 0 or more",
+        refusal(() -> new ClientOptions().heldSessionsMax(-1)));
+    assertTrue(refusal(() -> new ClientOptions().holdTimeout(Duration.ZERO)).contains("PT0S"));
   }
 
   @Test

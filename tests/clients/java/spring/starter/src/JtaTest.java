@@ -1,7 +1,6 @@
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.springframework.transaction.TransactionDefinition.ISOLATION_SERIALIZABLE;
@@ -228,15 +227,15 @@ final class JtaTest {
   }
 
   @Test
-  void aCommitWithoutWritesIsNotTakenForARollback() {
+  void aCommitWithoutWritesReachesTheListeners() throws Exception {
     try (Shop shop = Shop.onJta().with(Listeners.class).jpa(false).start()) {
       shop.client().run(caller -> {
         String context = caller.context();
         CompletableFuture.runAsync(() -> shop.client().join(context,
             tx -> shop.transactional(() -> shop.context.publishEvent(new Debited(1))))).join();
       });
+      assertEquals("1 committed [100]", EVENTS.poll(60, SECONDS));
     }
-    assertFalse(EVENTS.contains("1 rolled back"));
   }
 
   @Test

@@ -1,4 +1,4 @@
-import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import assent.AssentClient;
 import assent.spring.AssentAutoConfiguration;
@@ -9,6 +9,8 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import javax.sql.DataSource;
 import org.springframework.boot.builder.SpringApplicationBuilder;
@@ -143,8 +145,16 @@ final class Shop implements AutoCloseable {
   public void close() {
     try (context) {
       context.getBeansOfType(HikariDataSource.class).values().stream()
-          .filter(HikariDataSource::isRunning).forEach(pool -> assertEquals(0,
-              pool.getHikariPoolMXBean().getActiveConnections(), "a connection leaked"));
+          .filter(HikariDataSource::isRunning).forEach(Shop::awaitIdle);
+    }
+  }
+
+  /** A join holds its connection until it learns of its caller's rollback. */
+  static void awaitIdle(HikariDataSource pool) {
+    long giveUp = System.nanoTime() + TimeUnit.MINUTES.toNanos(1);
+    while (pool.getHikariPoolMXBean().getActiveConnections() > 0) {
+      assertTrue(System.nanoTime() - giveUp < 0, "a connection leaked");
+      LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(10));
     }
   }
 }

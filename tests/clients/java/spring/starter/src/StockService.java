@@ -19,8 +19,11 @@ final class StockService implements AutoCloseable {
   final String address;
 
   StockService(Servers server) {
-    shop = Shop.on(server).with(Endpoint.class).set("spring.main.web-application-type", "servlet")
-        .start();
+    this(Shop.on(server));
+  }
+
+  StockService(Shop.Builder builder) {
+    shop = builder.with(Endpoint.class).set("spring.main.web-application-type", "servlet").start();
     address = "127.0.0.1:" + shop.context.getEnvironment().getProperty("local.server.port");
   }
 

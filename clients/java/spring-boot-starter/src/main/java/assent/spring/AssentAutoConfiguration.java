@@ -66,10 +66,10 @@ public final class AssentAutoConfiguration {
       return new Databases(client, properties, beans);
     }
 
-    /** The parameter makes Spring close it before the client. */
+    /** The parameters make Spring close it before the client and the pools. */
     @Bean
-    DeferredHooks assentDeferredHooks(AssentClient client) {
-      return new DeferredHooks();
+    DeferredHooks assentDeferredHooks(AssentClient client, Databases databases) {
+      return new DeferredHooks(client.cluster());
     }
 
     @Bean

@@ -236,7 +236,7 @@ public final class AssentPlatformTransactionManager extends AbstractPlatformTran
     } finally {
       Scope.swap(target.outer);
       if (target.hooks != null) {
-        target.hooks.runAfterOutcome(target.transaction.unit());
+        target.hooks.runAfterOutcome((JoinUnit) target.transaction.unit());
       }
     }
   }

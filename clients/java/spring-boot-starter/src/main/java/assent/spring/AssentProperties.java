@@ -24,7 +24,7 @@ import org.springframework.util.StringUtils;
 public record AssentProperties(String resource, @DefaultValue Map<String, String> resources,
     @DefaultValue List<String> excludedDataSources, @DefaultValue List<String> propagateTo,
     boolean allowJmsMessageLoss, boolean testMode, List<String> coordinators, List<String> agents,
-    Duration promotionTimeout, TlsFiles tls) {
+    Duration promotionTimeout, Integer heldSessionsMax, Duration holdTimeout, TlsFiles tls) {
 
   /** PEM files for the coordinators and the agents. The server name is the coordinators'. */
   public record TlsFiles(String caFile, String certFile, String keyFile, String serverName) {}
@@ -40,6 +40,12 @@ public record AssentProperties(String resource, @DefaultValue Map<String, String
     }
     if (promotionTimeout != null) {
       options.promotionTimeout(promotionTimeout);
+    }
+    if (heldSessionsMax != null) {
+      options.heldSessionsMax(heldSessionsMax);
+    }
+    if (holdTimeout != null) {
+      options.holdTimeout(holdTimeout);
     }
     if (tls != null && Stream.of(tls.caFile, tls.certFile, tls.keyFile, tls.serverName)
         .anyMatch(StringUtils::hasText)) {

@@ -1,7 +1,8 @@
 package assent.spring;
 
 import assent.internal.integrations.JoinHooks;
-import assent.internal.transaction.Unit;
+import assent.internal.transaction.Cluster;
+import assent.internal.transaction.JoinUnit;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -13,6 +14,11 @@ import org.springframework.transaction.support.TransactionSynchronizationUtils;
 /** Runs the afterCommit and afterCompletion hooks of joins, once their callers have decided. */
 final class DeferredHooks implements AutoCloseable {
   private final JoinHooks joins = new JoinHooks();
+  private final Cluster cluster;
+
+  DeferredHooks(Cluster cluster) {
+    this.cluster = cluster;
+  }
 
   /** At the start of a join. */
   Hooks forThisThread() {
@@ -40,7 +46,7 @@ final class DeferredHooks implements AutoCloseable {
     }
 
     /** The resources that they have bound move with them, because they unbind those at the end. */
-    void runAfterOutcome(Unit join) {
+    void runAfterOutcome(JoinUnit join) {
       if (synchronizations.isEmpty()) {
         return;
       }
@@ -66,5 +72,6 @@ final class DeferredHooks implements AutoCloseable {
   @Override
   public void close() {
     joins.awaitPending();
+    cluster.stopHolding();
   }
 }

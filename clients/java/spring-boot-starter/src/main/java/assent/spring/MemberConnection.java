@@ -80,7 +80,7 @@ final class MemberConnection implements InvocationHandler {
     hasStatements = false;
   }
 
-  /** Assent closes a connection whose branch it leaves to an agent. A session may outlive that. */
+  /** Assent closes a connection that a join holds, or leaves to an agent. A session outlives it. */
   private void dropIfClosed() {
     try {
       if (!closed && handle.connection().isClosed()) {

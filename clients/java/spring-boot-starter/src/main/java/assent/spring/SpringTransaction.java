@@ -2,6 +2,7 @@ package assent.spring;
 
 import assent.AbortedException;
 import assent.AssentException;
+import assent.internal.transaction.JoinUnit;
 import assent.internal.transaction.Scope;
 import assent.internal.transaction.Unit;
 import java.sql.SQLException;
@@ -144,9 +145,10 @@ final class SpringTransaction {
     }
   }
 
-  /** A commit without a prepared branch is not logged, and later looks like an abort. */
+  /** At an older leader, a commit without a prepared branch later looks like an abort. */
   private void ensureBranch() throws SQLException {
-    if (unit.enlistments().used().isEmpty() && !unit.hasFailed()) {
+    if (unit instanceof JoinUnit join && !join.learnsOfEveryCommit()
+        && unit.enlistments().used().isEmpty() && !unit.hasFailed()) {
       try (Statement statement = connections.get(0).target().createStatement()) {
         statement.execute("SELECT 1");
       }

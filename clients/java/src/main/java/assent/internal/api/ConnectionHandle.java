@@ -58,13 +58,17 @@ public final class ConnectionHandle extends Handle<Connection> {
     return proxy;
   }
 
-  /** The calls of any thread belong to the unit, until {@link #leave}. */
+  /**
+   * The calls of any thread belong to the unit, until {@link #leave}. A join closes this handle at
+   * its end if it holds the session.
+   */
   public void enlist(Unit owner) throws SQLException {
     try {
       owner.enlistments().enlist(lease);
     } catch (AssentException e) {
       throw asSqlException(e);
     }
+    lease.lendBy(this::close);
     unit = owner;
     hasStatements = false;
   }
@@ -222,6 +226,13 @@ public final class ConnectionHandle extends Handle<Connection> {
     work(null, List.of(), false, sql -> null);
   }
 
+  /** For the calls that a closed handle would otherwise pass to the driver. */
+  void checkNotHeld() throws SQLException {
+    if (lease.isHeld()) {
+      throw Guard.lateWork(resource);
+    }
+  }
+
   void forget(Statement statement) {
     statements.remove(statement);
   }
@@ -237,7 +248,10 @@ public final class ConnectionHandle extends Handle<Connection> {
       case "createStatement" -> statement(method, arguments, null);
       case "prepareStatement", "prepareCall" -> prepare(method, arguments, (String) arguments[0]);
       // Frameworks read it to translate an error, so it must work in a failed transaction.
-      case "getMetaData" -> new MetaDataHandle(this, target.getMetaData()).proxy;
+      case "getMetaData" -> {
+        checkNotHeld();
+        yield new MetaDataHandle(this, target.getMetaData()).proxy;
+      }
       default -> {
         OwnBranch branch = branch();
         yield branch == null ? wrapped(forward(method, arguments), null)

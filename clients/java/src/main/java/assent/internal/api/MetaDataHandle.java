@@ -12,6 +12,7 @@ final class MetaDataHandle extends Handle<DatabaseMetaData> {
 
   @Override
   Object handle(Method method, Object[] arguments) throws SQLException {
+    connection.checkNotHeld();
     return method.getName().equals("getConnection") ? connection.proxy
         : wrapped(forward(method, arguments), null);
   }

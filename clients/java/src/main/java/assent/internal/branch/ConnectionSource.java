@@ -5,21 +5,29 @@ import assent.BranchCause;
 import assent.InvalidRequestException;
 import assent.internal.drivers.DatabaseErrors;
 import assent.internal.drivers.DriverConnection;
+import assent.internal.drivers.Pools;
 import assent.internal.generated.ErrorTable.Phase;
+import assent.internal.transport.Deadlines;
+import io.grpc.Deadline;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.SQLTransientException;
+import java.time.Duration;
 import java.util.Collections;
 import java.util.Map;
 import java.util.Objects;
 import java.util.WeakHashMap;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
 import java.util.regex.Pattern;
 import javax.sql.DataSource;
 
 /** The application's connection pool for one resource. */
 public final class ConnectionSource {
   private static final int CLOSED_SKIPPED_MAX = 3;
+  /** In an unknown pool, a request that takes this long counts as waiting for a connection. */
+  private static final Duration SLOW_BORROW = Duration.ofMillis(50);
   private static final Pattern DRIVER_POOL_URL =
       Pattern.compile("(?i)^jdbc:mariadb:.*[?&]pool(=true|=1|=)?(&|$)");
 
@@ -37,6 +45,8 @@ public final class ConnectionSource {
   private final boolean acceptsAnyDriver;
   private final Map<Connection, Session> sessions =
       Collections.synchronizedMap(new WeakHashMap<>());
+  private final BooleanSupplier exhaustion; // Null for an unknown pool.
+  private final Map<Thread, Deadline> borrowers = new ConcurrentHashMap<>(); // When each is slow.
   private final AtomicInteger generation = new AtomicInteger();
   private volatile DriverConnection.Api api;
 
@@ -45,6 +55,7 @@ public final class ConnectionSource {
     this.pool = pool;
     this.routing = new Routing(pool);
     this.acceptsAnyDriver = acceptsAnyDriver;
+    this.exhaustion = Pools.exhaustion(pool);
   }
 
   public String resource() {
@@ -76,8 +87,21 @@ public final class ConnectionSource {
   }
 
   Connection open(Login login) throws SQLException {
-    return login == null ? pool.getConnection()
-        : pool.getConnection(login.user(), login.password());
+    if (exhaustion == null) {
+      borrowers.put(Thread.currentThread(), Deadlines.after(SLOW_BORROW));
+    }
+    try {
+      return login == null ? pool.getConnection()
+          : pool.getConnection(login.user(), login.password());
+    } finally {
+      borrowers.remove(Thread.currentThread());
+    }
+  }
+
+  /** Whether a request waits for a connection to be returned. */
+  public boolean isExhausted() {
+    return exhaustion != null ? exhaustion.getAsBoolean()
+        : borrowers.values().stream().anyMatch(Deadline::isExpired);
   }
 
   private Lease connect(Login login) throws SQLException {

@@ -12,6 +12,9 @@ import java.util.concurrent.atomic.AtomicReference;
 
 /** A borrowed connection. It returns to its pool when all its handles and its branch have ended. */
 public final class Lease {
+  /** In place of the count 1: the branch has the only reference, and nobody can get another. */
+  private static final int HELD = -1;
+
   private final ConnectionSource source;
   private final ConnectionSource.Login login;
   private final Object route; // See Routing.currentPool.
@@ -21,6 +24,7 @@ public final class Lease {
   private final AtomicInteger references = new AtomicInteger(1);
   private final AtomicReference<OwnBranch> branch = new AtomicReference<>();
   private final AtomicBoolean discarded = new AtomicBoolean();
+  private volatile AutoCloseable lender;
   private volatile boolean exposed;
   private volatile boolean worked;
   private volatile boolean dirty;
@@ -101,13 +105,33 @@ public final class Lease {
     dirty |= worked;
   }
 
-  /** False if the connection is already back in its pool. */
+  /** Names a framework's handle, which {@link #hold} may close. */
+  public void lendBy(AutoCloseable handle) {
+    lender = handle;
+  }
+
+  /** Leaves the connection to its branch alone. False if the application can still reach it. */
+  public boolean hold() {
+    if (exposed || isDiscarded()) {
+      return false;
+    }
+    if (lender != null) {
+      quietly(lender);
+    }
+    return references.compareAndSet(1, HELD);
+  }
+
+  public boolean isHeld() {
+    return references.get() == HELD;
+  }
+
+  /** False if the connection is held, or already back in its pool. */
   public boolean retain() {
-    return references.getAndUpdate(count -> count == 0 ? 0 : count + 1) > 0;
+    return references.getAndUpdate(count -> count > 0 ? count + 1 : count) > 0;
   }
 
   public void release() throws SQLException {
-    if (references.decrementAndGet() == 0) {
+    if (references.updateAndGet(count -> count == HELD ? 0 : count - 1) == 0) {
       if (dirty) {
         discard();
       }
@@ -161,7 +185,7 @@ public final class Lease {
       step.close();
     } catch (Exception e) {
       Background.LOG.log(System.Logger.Level.DEBUG,
-          source.resource() + ": while discarding a connection", e);
+          source.resource() + ": while closing a connection", e);
     }
   }
 }

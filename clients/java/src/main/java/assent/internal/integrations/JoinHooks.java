@@ -1,8 +1,8 @@
 package assent.internal.integrations;
 
 import assent.Result;
-import assent.internal.transaction.Queries;
-import assent.internal.transaction.Unit;
+import assent.internal.transaction.JoinOutcome;
+import assent.internal.transaction.JoinUnit;
 import assent.internal.transport.Background;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -19,7 +19,7 @@ public final class JoinHooks {
   /** It is short, because the caller may be waiting for this process to exit. */
   private static final int STOP_SECONDS = 5;
 
-  private final Map<Unit, CompletableFuture<Integer>> lastHooks = new ConcurrentHashMap<>();
+  private final Map<JoinUnit, CompletableFuture<Integer>> lastHooks = new ConcurrentHashMap<>();
   private final Executor threads;
 
   public JoinHooks() {
@@ -29,7 +29,7 @@ public final class JoinHooks {
   }
 
   /** The hook receives a status of TransactionSynchronization. Those of one join run in order. */
-  public void afterOutcome(Unit join, IntConsumer hook) {
+  public void afterOutcome(JoinUnit join, IntConsumer hook) {
     CompletableFuture<Integer> added = lastHooks.compute(join, (same, last) ->
         (last != null ? last : CompletableFuture.supplyAsync(() -> awaitStatus(join), threads))
             .thenApplyAsync(status -> run(hook, status), threads));
@@ -45,10 +45,10 @@ public final class JoinHooks {
     return status;
   }
 
-  private static int awaitStatus(Unit join) {
+  private static int awaitStatus(JoinUnit join) {
     Result result;
     try {
-      result = Queries.awaitApplied(join);
+      result = JoinOutcome.await(join);
     } catch (RuntimeException e) {
       return unknown(join, e.getMessage());
     }
@@ -59,7 +59,7 @@ public final class JoinHooks {
         : TransactionSynchronization.STATUS_ROLLED_BACK;
   }
 
-  private static int unknown(Unit join, String why) {
+  private static int unknown(JoinUnit join, String why) {
     Background.LOG.log(System.Logger.Level.WARNING,
         "the commit and rollback hooks of " + join + " do not run: " + why);
     return TransactionSynchronization.STATUS_UNKNOWN;

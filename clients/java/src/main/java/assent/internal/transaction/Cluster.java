@@ -30,6 +30,7 @@ public final class Cluster implements AutoCloseable {
   final Agents agents;
   final Reports reports;
   final Liveness liveness;
+  final HeldJoins heldJoins;
   final Background background = new Background();
   final UsageHistory usage = new UsageHistory();
   /** The kind of each resource's database, once it is known. */
@@ -57,9 +58,10 @@ public final class Cluster implements AutoCloseable {
     }
     reports = new Reports(coordinators);
     liveness = new Liveness(background, () -> !openUnits.isEmpty());
+    heldJoins = new HeldJoins(background, options.heldSessionsMax(), options.holdTimeout());
     background.every(Reports.INTERVAL, () -> reports.sendOlderThan(Reports.INTERVAL));
     background.every(EXPIRY_INTERVAL, this::expireUnits);
-    exitHook = new Thread(reports::flush, "assent-exit");
+    exitHook = new Thread(this::beforeExit, "assent-exit");
     Runtime.getRuntime().addShutdownHook(exitHook);
     if (testMode) {
       coordinators.disable(NOT_IN_TEST_MODE);
@@ -103,6 +105,16 @@ public final class Cluster implements AutoCloseable {
     }
   }
 
+  private void beforeExit() {
+    heldJoins.stop(Duration.ZERO);
+    reports.flush();
+  }
+
+  /** Before the pools close: gives back the sessions of finished joins, and holds no others. */
+  public void stopHolding() {
+    heldJoins.stop(HeldJoins.CLOSE_WAIT);
+  }
+
   void checkOpen() {
     admission.checkOpen();
   }
@@ -124,6 +136,7 @@ public final class Cluster implements AutoCloseable {
 
   private void disconnect() {
     background.together(List.copyOf(openUnits), Unit::stopForClose);
+    stopHolding();
     try {
       Runtime.getRuntime().removeShutdownHook(exitHook);
     } catch (IllegalStateException exiting) {

@@ -50,7 +50,7 @@ final class Confirmation {
       cluster.reports.sendOlderThan(Duration.ZERO);
     }
     if (!missing.isEmpty()) {
-      return withoutCommitted(Verdict.await(decided, missing, this::poll));
+      return withoutCommitted(verdict(cluster, decided, missing));
     }
     if (known.pending().isEmpty() || committed.size() < unit.own.usedBranches().size()
         || !unit.options.waitApplied()) {
@@ -64,8 +64,14 @@ final class Confirmation {
     }
   }
 
-  private Optional<Result> poll(Predicate<Result> condition) {
-    String gtrid = decided.gtrid();
+  /** Waits until the agents have checked the branches that this process's commit did not find. */
+  static Result verdict(Cluster cluster, Result decided, Set<String> missing) {
+    return Verdict.await(decided, missing,
+        condition -> poll(cluster, decided.gtrid(), missing, condition));
+  }
+
+  private static Optional<Result> poll(Cluster cluster, String gtrid, Set<String> missing,
+      Predicate<Result> condition) {
     try {
       return Optional.of(Replies.of(gtrid, Queries.get(cluster, Verb.GET.ending(), gtrid, missing,
           cluster.timeouts.commit(), reply -> condition.test(Replies.of(gtrid, reply)))));

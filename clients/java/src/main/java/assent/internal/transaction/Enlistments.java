@@ -11,6 +11,7 @@ import assent.internal.branch.Lease;
 import assent.internal.branch.Modes;
 import assent.internal.branch.OwnBranch;
 import assent.internal.transport.Background;
+import assent.v1.Common.Finisher;
 import assent.v1.Common.Ticket;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -24,6 +25,10 @@ import java.util.function.Supplier;
 public final class Enlistments {
   private final Unit unit;
   private final List<OwnBranch> branches = new CopyOnWriteArrayList<>();
+  /** Those that a join may finish after its end. The application has not passed them in. */
+  private final List<OwnBranch> lent = new CopyOnWriteArrayList<>();
+  /** Those that a {@link HeldJoin} releases. */
+  private volatile List<OwnBranch> handedOver = List.of();
   /** Held while a connection is taken or registered, which includes the deferred Begin. */
   final ReentrantLock lock = new ReentrantLock();
   private volatile Supplier<Modes> modes = () -> Modes.UNCHANGED;
@@ -85,7 +90,7 @@ public final class Enlistments {
 
   /** Takes a framework's connection, on which a caught error has the database's own effect. */
   public void enlist(Lease lease) {
-    locked(() -> add(OwnBranch.take(lease, true))).guard().tolerateCaughtErrors();
+    locked(() -> addLent(lease)).guard().tolerateCaughtErrors();
   }
 
   /** Begins the branch if it has not begun. The SQL is that of its first statement, or empty. */
@@ -136,10 +141,16 @@ public final class Enlistments {
 
   private OwnBranch adopt(Lease borrowed) {
     try {
-      return add(OwnBranch.take(borrowed, true));
+      return addLent(borrowed);
     } finally {
       borrowed.releaseQuietly();
     }
+  }
+
+  private OwnBranch addLent(Lease lease) {
+    OwnBranch branch = add(OwnBranch.take(lease, true));
+    lent.add(branch);
+    return branch;
   }
 
   private OwnBranch add(OwnBranch branch) {
@@ -167,7 +178,9 @@ public final class Enlistments {
           return;
         }
       }
-      Registration.register(unit, branch);
+      if (Registration.register(unit, branch) != Finisher.FINISHER_APP) {
+        lent.remove(branch);
+      }
     }
     if (branch.isLocal()) {
       branch.promote();
@@ -185,6 +198,16 @@ public final class Enlistments {
 
   List<OwnBranch> all() {
     return branches;
+  }
+
+  /** Without those that were registered for an agent to finish. */
+  List<OwnBranch> lent() {
+    return lent;
+  }
+
+  /** From now on, {@link #release} leaves out exactly these. */
+  void handOver(List<OwnBranch> held) {
+    handedOver = held;
   }
 
   public List<OwnBranch> used() {
@@ -273,7 +296,9 @@ public final class Enlistments {
   void release() {
     seal();
     for (int i = branches.size() - 1; i >= 0; i--) {
-      branches.get(i).release();
+      if (!handedOver.contains(branches.get(i))) {
+        branches.get(i).release();
+      }
     }
   }
 

@@ -20,6 +20,7 @@ import assent.internal.values.Checks;
 import assent.v1.Common;
 import assent.v1.Common.Finisher;
 import assent.v1.Common.Reason;
+import assent.v1.TransactionServiceOuterClass.AwaitJoinRequest;
 import assent.v1.TransactionServiceOuterClass.FinishJoinReply;
 import assent.v1.TransactionServiceOuterClass.FinishJoinRequest;
 import assent.v1.TransactionServiceOuterClass.JoinFailure;
@@ -31,6 +32,8 @@ import com.google.protobuf.Message;
 import io.grpc.Deadline;
 import io.grpc.Status;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
@@ -43,6 +46,7 @@ public final class JoinUnit extends Unit {
   private final JoinOptions options;
   private final String joinId = UUID.randomUUID().toString();
   private ByteString stored = ByteString.EMPTY;
+  private volatile HeldJoin held; // Null unless it holds sessions after its end.
 
   public JoinUnit(Cluster cluster, String context, JoinOptions options) {
     super(cluster);
@@ -101,7 +105,7 @@ public final class JoinUnit extends Unit {
     return new AssentException("the join did not run: " + message, gtrid, false, null);
   }
 
-  private <Q extends Message, R extends Message> Coordinators.Call<Q, R> call(Verb<Q, R> verb) {
+  <Q extends Message, R extends Message> Coordinators.Call<Q, R> call(Verb<Q, R> verb) {
     return cluster.coordinators.call(verb, Routes.groupOf(gtrid));
   }
 
@@ -124,16 +128,43 @@ public final class JoinUnit extends Unit {
 
   @Override
   Finisher finisherOf(OwnBranch branch) {
-    return Finisher.FINISHER_AGENT; // This process does not receive the outcome.
+    return cluster.heldJoins.isEnabled() && own.lent().contains(branch) ? Finisher.FINISHER_APP
+        : Finisher.FINISHER_AGENT;
   }
 
   @Override
   void complete() {
-    own.release();
+    FinishJoinRequest.Builder request = finishRequest();
+    List<OwnBranch> kept = new ArrayList<>();
+    try {
+      for (OwnBranch branch : own.lent()) {
+        if (branch.isPrepared() && cluster.heldJoins.reserve(branch)) {
+          kept.add(branch);
+          Optional.ofNullable(branch.ticket()).ifPresent(request::addTickets);
+        } else if (branch.isPrepared()) {
+          request.addReleased(branch.gid());
+        }
+      }
+      own.handOver(kept);
+      own.release();
+      finishJoin(request);
+    } catch (RuntimeException | Error e) {
+      own.handOver(List.of());
+      cluster.heldJoins.unreserve(kept.size());
+      if (result != null && result.aborted()) {
+        own.apply(result);
+      }
+      throw e;
+    }
+    held = kept.isEmpty() ? null : cluster.heldJoins.hold(this, kept);
+  }
+
+  /** Throws unless the join counts. */
+  private void finishJoin(FinishJoinRequest.Builder request) {
     boolean dropped = stored.size() > RESULT_BYTES_MAX;
     try {
-      sendFinish(finishRequest().setResult(dropped ? ByteString.EMPTY : stored)
-          .setResultDropped(dropped), cluster.timeouts.commit());
+      sendFinish(request.setResult(dropped ? ByteString.EMPTY : stored).setResultDropped(dropped),
+          cluster.timeouts.commit());
     } catch (CallFailure failure) {
       sendRollback();
       if (result == null) {
@@ -183,6 +214,20 @@ public final class JoinUnit extends Unit {
 
   private FinishJoinRequest.Builder finishRequest() {
     return FinishJoinRequest.newBuilder().setGtrid(gtrid).setToken(token).setJoinId(joinId);
+  }
+
+  AwaitJoinRequest.Builder awaitRequest() {
+    return AwaitJoinRequest.newBuilder().setGtrid(gtrid).setToken(token);
+  }
+
+  /** Waits until its held sessions are given back. Null if they did not get the outcome. */
+  Result awaitHeld() {
+    return held == null ? null : held.ended.join();
+  }
+
+  /** Whether its leader is known to remember a commit without writes, which is not logged. */
+  public boolean learnsOfEveryCommit() {
+    return cluster.coordinators.leaderSupportsHeldJoins(gtrid);
   }
 
   private void sendFinish(FinishJoinRequest.Builder request, Duration retryFor) throws CallFailure {

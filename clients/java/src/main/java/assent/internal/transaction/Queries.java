@@ -1,6 +1,5 @@
 package assent.internal.transaction;
 
-import assent.AbortCause;
 import assent.AssentException;
 import assent.InvalidRequestException;
 import assent.Outcome;
@@ -57,42 +56,6 @@ public final class Queries {
       }
       return new Result(gtrid, Outcome.UNKNOWN, false, List.of(), Replies.NO_ABORT, false);
     }
-  }
-
-  /**
-   * Waits for the outcome of a finished join's transaction, and after a commit until the databases
-   * show it. If they do not in time, it returns the decision.
-   */
-  public static Result awaitApplied(Unit join) {
-    Cluster cluster = join.cluster;
-    Duration commit = cluster.timeouts.commit();
-    try {
-      Result decided = Replies.of(join.gtrid, get(cluster, Verb.GET, join.gtrid,
-          Deadlines.left(join.deadline).plus(commit),
-          reply -> Replies.isSettled(reply.getTransaction().getOutcome())));
-      if (decided.abort().cause() == AbortCause.PRESUMED && join.own.used().isEmpty()) {
-        throw Failures.unknown(join.gtrid, "the coordinator has no record of it, as after a commit "
-            + "without writes, and the join has used no connection");
-      }
-      return isComplete(decided) ? decided : pollApplied(cluster, decided);
-    } catch (CallFailure failure) {
-      throw Failures.unknown(join.gtrid, failure.getMessage());
-    }
-  }
-
-  private static Result pollApplied(Cluster cluster, Result decided) {
-    String gtrid = decided.gtrid();
-    try {
-      Result later = Replies.of(gtrid, get(cluster, Verb.GET, gtrid, cluster.timeouts.commit(),
-          reply -> isComplete(Replies.of(gtrid, reply))));
-      return later.committed() ? later : decided;
-    } catch (CallFailure failure) {
-      return decided;
-    }
-  }
-
-  private static boolean isComplete(Result result) {
-    return !result.committed() || result.applied() || result.heuristic();
   }
 
   /** The number of agents that serve each resource. Fails unless a leader answers in time. */

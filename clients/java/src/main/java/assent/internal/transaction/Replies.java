@@ -5,11 +5,14 @@ import assent.AbortCause;
 import assent.BranchCause;
 import assent.Outcome;
 import assent.Result;
+import assent.internal.branch.OwnBranch;
 import assent.v1.Common;
 import assent.v1.TransactionServiceOuterClass;
+import assent.v1.TransactionServiceOuterClass.AwaitJoinReply;
 import assent.v1.TransactionServiceOuterClass.BranchState;
 import assent.v1.TransactionServiceOuterClass.CommitReply;
 import assent.v1.TransactionServiceOuterClass.GetReply;
+import assent.v1.TransactionServiceOuterClass.PendingBranch;
 import assent.v1.TransactionServiceOuterClass.State;
 import java.util.List;
 import java.util.stream.Stream;
@@ -62,6 +65,20 @@ final class Replies {
             .map(one -> new Result.Pending(one.getGid(), one.getResource(), one.getReason()))
             .toList(),
         abort(reply.getAbort()), reply.getHeuristic());
+  }
+
+  static Result of(String gtrid, AwaitJoinReply reply) {
+    return new Result(gtrid, outcome(reply.getOutcome()), false, List.of(),
+        abort(reply.getAbort()), reply.getHeuristic());
+  }
+
+  /** Gives the branch's session the evidence for its later votes, if the reply has it. */
+  static void passEvidence(List<PendingBranch> pending, OwnBranch branch) {
+    for (PendingBranch one : pending) {
+      if (one.getGid().equals(branch.gid())) {
+        branch.verify(one.getLaterEvidence());
+      }
+    }
   }
 
   static Result of(String gtrid, GetReply reply) {

@@ -18,7 +18,6 @@ import assent.v1.Common.Finisher;
 import assent.v1.Common.Ticket;
 import assent.v1.TransactionServiceOuterClass.BeginReply;
 import assent.v1.TransactionServiceOuterClass.CommitReply;
-import assent.v1.TransactionServiceOuterClass.PendingBranch;
 import assent.v1.TransactionServiceOuterClass.RegisteredBranch;
 import assent.v1.TransactionServiceOuterClass.TransactionIsolation;
 import io.grpc.Deadline;
@@ -187,13 +186,7 @@ public class RootUnit extends Unit {
   private Result sendCommit() {
     try {
       CommitReply reply = calls.commit(tickets, commitTimeout(), answer -> false);
-      for (PendingBranch pending : reply.getPendingList()) {
-        for (OwnBranch branch : own.all()) {
-          if (branch.gid().equals(pending.getGid())) {
-            branch.verify(pending.getLaterEvidence());
-          }
-        }
-      }
+      own.all().forEach(branch -> Replies.passEvidence(reply.getPendingList(), branch));
       return Replies.of(gtrid, reply);
     } catch (CallFailure failure) {
       throw Failures.unknown(gtrid, failure.getMessage());

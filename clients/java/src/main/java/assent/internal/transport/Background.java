@@ -94,7 +94,8 @@ public final class Background implements AutoCloseable {
     }
   }
 
-  private void startOrRun(Runnable task) {
+  /** Runs a task on another thread; once closed, on this one. */
+  public void startOrRun(Runnable task) {
     try {
       workers.execute(task);
     } catch (RejectedExecutionException closed) {

@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -64,6 +65,16 @@ public final class Coordinators implements AutoCloseable {
   /** A call to the leader of the group; for null, to any leader. */
   public <Q extends Message, R extends Message> Call<Q, R> call(Verb<Q, R> verb, String group) {
     return new Call<>(verb, group);
+  }
+
+  /**
+   * One attempt at the group's last leader, for which no thread waits. After a failure,
+   * {@link #call} finds the leader. The future's thread must not block.
+   */
+  public <Q extends Message, R extends Message> CompletableFuture<R> start(Verb<Q, R> verb,
+      String group, Q request, Duration serverWait, Background background) {
+    return node(routes.first(group)).start(verb, request,
+        Deadlines.after(serverWait.plus(Server.PING_AFTER).plus(Server.PING_TIMEOUT)), background);
   }
 
   /** The node that last answered for the transaction's group. */

@@ -16,10 +16,11 @@ import java.net.SocketTimeoutException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.time.Duration;
+import java.util.concurrent.locks.ReentrantLock;
 
 /**
- * A direct connection (docs/internals/direct-connections.md). It carries one call at a time, so the
- * calling thread reads its own reply.
+ * A direct connection (docs/internals/direct-connections.md). With {@link #call} it carries one
+ * call at a time, so the calling thread reads its own reply.
  */
 final class DirectConnection implements AutoCloseable {
   private static final int HEADER_BYTES = 13;
@@ -34,7 +35,10 @@ final class DirectConnection implements AutoCloseable {
     private static final long serialVersionUID = 1;
   }
 
+  record Frame(long id, byte[] payload) {}
+
   private final Socket socket = new Socket(java.net.Proxy.NO_PROXY);
+  private final ReentrantLock writing = new ReentrantLock();
   private InputStream input;
   private long usedAt;
 
@@ -44,7 +48,9 @@ final class DirectConnection implements AutoCloseable {
         Deadlines.millis(timeout));
     input = new BufferedInputStream(socket.getInputStream());
     socket.getOutputStream().write(FIRST_BYTE);
-    exchange(HELLO, offer.toByteArray(), Deadlines.after(timeout));
+    send(HELLO, 0, offer.toByteArray());
+    receive(HELLO, Deadlines.after(timeout));
+    usedAt = System.nanoTime();
   }
 
   Duration idleTime() {
@@ -53,12 +59,21 @@ final class DirectConnection implements AutoCloseable {
 
   /** After an exception the connection must be closed, because a late reply may still arrive. */
   ClientAnswer call(Message request, Deadline deadline) throws IOException {
-    return ClientAnswer.parseFrom(exchange(MESSAGE, request.toByteArray(), deadline));
+    usedAt = System.nanoTime();
+    sendCall(1, request);
+    return ClientAnswer.parseFrom(receiveAnswer(deadline).payload());
   }
 
-  private byte[] exchange(byte kind, byte[] payload, Deadline deadline) throws IOException {
-    usedAt = System.nanoTime();
-    send(kind, payload);
+  /** Any thread may call it. */
+  void sendCall(long id, Message request) throws IOException {
+    send(MESSAGE, id, request.toByteArray());
+  }
+
+  Frame receiveAnswer(Deadline deadline) throws IOException {
+    return receive(MESSAGE, deadline);
+  }
+
+  private Frame receive(byte kind, Deadline deadline) throws IOException {
     while (true) {
       ByteBuffer header =
           ByteBuffer.wrap(read(HEADER_BYTES, deadline)).order(ByteOrder.LITTLE_ENDIAN);
@@ -69,15 +84,20 @@ final class DirectConnection implements AutoCloseable {
       }
       byte[] reply = read(size, deadline);
       if (received == kind) {
-        return reply;
+        return new Frame(header.getLong(), reply);
       }
     }
   }
 
-  private void send(byte kind, byte[] payload) throws IOException {
-    socket.getOutputStream().write(ByteBuffer.allocate(HEADER_BYTES + payload.length)
-        .order(ByteOrder.LITTLE_ENDIAN).putInt(payload.length).put(kind)
-        .putLong(kind == MESSAGE ? 1 : 0).put(payload).array());
+  private void send(byte kind, long id, byte[] payload) throws IOException {
+    byte[] frame = ByteBuffer.allocate(HEADER_BYTES + payload.length).order(ByteOrder.LITTLE_ENDIAN)
+        .putInt(payload.length).put(kind).putLong(id).put(payload).array();
+    writing.lock();
+    try {
+      socket.getOutputStream().write(frame);
+    } finally {
+      writing.unlock();
+    }
   }
 
   private byte[] read(int size, Deadline deadline) throws IOException {
@@ -98,7 +118,7 @@ final class DirectConnection implements AutoCloseable {
         if (pinged || deadline.isExpired()) {
           throw new Silence();
         }
-        send(PING, new byte[0]);
+        send(PING, 0, new byte[0]);
         pinged = true;
       }
     }

@@ -7,14 +7,16 @@ import assent.v1.Direct.DirectPurpose;
 import assent.v1.Direct.DirectRequest;
 import assent.v1.TransactionServiceOuterClass.CallError;
 import assent.v1.TransactionServiceOuterClass.ClientAnswer;
-import assent.v1.TransactionServiceOuterClass.ClientCall;
 import com.google.protobuf.Message;
 import io.grpc.Deadline;
 import io.grpc.Status;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Deque;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedDeque;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.ReentrantLock;
 
@@ -32,6 +34,8 @@ final class Node implements AutoCloseable {
   private final AtomicInteger connections = new AtomicInteger();
   private final HeldJoinSupport heldJoins = new HeldJoinSupport();
   private final ReentrantLock opening = new ReentrantLock();
+  private final AtomicBoolean sharing = new AtomicBoolean(); // A thread runs share().
+  private volatile SharedConnection shared;
   private volatile boolean answering; // The last gRPC call succeeded, and nothing broke since.
   private volatile boolean closed;
   private Deadline nextOpen = Deadlines.after(Duration.ZERO);
@@ -65,6 +69,46 @@ final class Node implements AutoCloseable {
     }
   }
 
+  /** One attempt, for which no thread waits. The caller repeats a failed one by {@link #call}. */
+  <Q extends Message, R extends Message> CompletableFuture<R> start(Verb<Q, R> verb, Q request,
+      Deadline deadline, Background background) {
+    if (heldJoins.lacks(verb)) {
+      return CompletableFuture.failedFuture(tooOld(verb));
+    }
+    SharedConnection connection = shared;
+    if (connection == null && plainTcp && sharing.compareAndSet(false, true)) {
+      background.later(Duration.ZERO, this::share);
+    }
+    CompletableFuture<R> reply = connection == null ? server.start(verb, request, deadline)
+        : connection.start(verb.direct().callOf(request)).thenCompose(answer ->
+            answer.getAnswerCase() == verb.direct().answer()
+                ? CompletableFuture.completedFuture(verb.direct().unwrap().apply(answer))
+                : CompletableFuture.failedFuture(refusal(verb, answer)));
+    return reply.thenApply(value -> {
+      heldJoins.note(verb, null);
+      return value;
+    });
+  }
+
+  private void share() {
+    DirectConnection connection = null;
+    try {
+      connection = take();
+      if (connection != null) {
+        shared = new SharedConnection(connection);
+        if (!closed) {
+          shared.readReplies(IDLE_MAX);
+        }
+      }
+    } finally {
+      shared = null;
+      if (connection != null) {
+        drop(connection);
+      }
+      sharing.set(false);
+    }
+  }
+
   private CallFailure tooOld(Verb<?, ?> verb) {
     return new CallFailure(server.describe(verb) + ": the server does not implement this call",
         Status.Code.UNIMPLEMENTED);
@@ -95,11 +139,9 @@ final class Node implements AutoCloseable {
     if (connection == null) {
       return null;
     }
-    ClientCall.Builder call = ClientCall.newBuilder();
-    verb.direct().wrap().accept(call, request);
     ClientAnswer answer;
     try {
-      answer = connection.call(call.build(), deadline);
+      answer = connection.call(verb.direct().callOf(request), deadline);
     } catch (IOException e) {
       answering = false;
       heldJoins.forget();
@@ -118,8 +160,12 @@ final class Node implements AutoCloseable {
     if (answer.getAnswerCase() == verb.direct().answer()) {
       return verb.direct().unwrap().apply(answer);
     }
+    throw refusal(verb, answer);
+  }
+
+  private CallFailure refusal(Verb<?, ?> verb, ClientAnswer answer) {
     CallError error = answer.getError();
-    throw new CallFailure(server.describe(verb) + ": " + error.getMessage(),
+    return new CallFailure(server.describe(verb) + ": " + error.getMessage(),
         answer.hasError() ? Status.fromCodeValue(error.getCode()).getCode() : Status.Code.UNKNOWN,
         error.getDetail(), false);
   }
@@ -172,6 +218,7 @@ final class Node implements AutoCloseable {
   public void close() {
     closed = true;
     dropIdle();
+    Optional.ofNullable(shared).ifPresent(SharedConnection::close);
     server.close();
   }
 }

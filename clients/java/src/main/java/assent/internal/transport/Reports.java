@@ -70,6 +70,11 @@ public final class Reports {
     due.forEach(this::send);
   }
 
+  /** Sends the reports of the transaction's group at once. */
+  public void sendNow(String gtrid) {
+    send(Routes.groupOf(gtrid), List.of());
+  }
+
   /** Sends everything, before the client closes. */
   public void flush() {
     coordinators.ahead().expireAll();

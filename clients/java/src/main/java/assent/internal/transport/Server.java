@@ -13,8 +13,10 @@ import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ClientCalls;
+import io.grpc.stub.StreamObserver;
 import java.time.Duration;
 import java.util.Iterator;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
@@ -134,6 +136,29 @@ public final class Server implements AutoCloseable {
         Thread.currentThread().interrupt();
       }
     }
+  }
+
+  /** The future completes on a thread of gRPC, which must not block. */
+  <Q extends Message, R extends Message> CompletableFuture<R> start(Verb<Q, R> verb, Q request,
+      Deadline deadline) {
+    CompletableFuture<R> reply = new CompletableFuture<>();
+    ClientCalls.asyncUnaryCall(newCall(verb, deadline), request, new StreamObserver<>() {
+      @Override
+      public void onNext(R value) {
+        reply.complete(value);
+      }
+
+      @Override
+      public void onError(Throwable error) {
+        reply.completeExceptionally(CallFailure.of(describe(verb), error));
+      }
+
+      @Override
+      public void onCompleted() {
+        reply.cancel(false); // Only if no reply has arrived.
+      }
+    });
+    return reply;
   }
 
   /** Passes each message of a stream to the consumer, in the calling thread. */

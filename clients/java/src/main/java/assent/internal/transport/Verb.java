@@ -67,7 +67,13 @@ public record Verb<Q extends Message, R extends Message>(
     List<ClientInterceptor> interceptors) {
 
   record DirectForm<Q, R>(BiConsumer<ClientCall.Builder, Q> wrap, ClientAnswer.AnswerCase answer,
-      Function<ClientAnswer, R> unwrap) {}
+      Function<ClientAnswer, R> unwrap) {
+    ClientCall callOf(Q request) {
+      ClientCall.Builder call = ClientCall.newBuilder();
+      wrap.accept(call, request);
+      return call.build();
+    }
+  }
 
   public static final Verb<BeginRequest, BeginReply> BEGIN =
       of("TransactionService/Begin", BeginRequest.parser(), BeginReply.parser())

@@ -1,0 +1,68 @@
+package assent.internal.transaction;
+
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+
+import assent.internal.transport.CallFailure;
+import assent.internal.transport.Deadlines;
+import assent.internal.transport.Routes;
+import assent.internal.transport.Verb;
+import assent.v1.TransactionServiceOuterClass.AwaitJoinReply;
+import assent.v1.TransactionServiceOuterClass.AwaitJoinRequest;
+import io.grpc.Deadline;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+
+/** Waits for the decision on a finished join. It needs a thread only to search for the leader. */
+final class Decision {
+  private static final Duration WAIT_MAX = Duration.ofSeconds(10);
+  private static final int PAUSE_MS = 50;
+
+  /**
+   * Completes on a thread that may block: with the outcome, with UNKNOWN when the time is up, or
+   * with a CallFailure. Completing it from outside ends the wait.
+   */
+  final CompletableFuture<AwaitJoinReply> reply = new CompletableFuture<>();
+  private final JoinUnit join;
+  private final Cluster cluster;
+  private final Deadline giveUp;
+
+  Decision(JoinUnit join, Deadline giveUp) {
+    this.join = join;
+    this.cluster = join.cluster;
+    this.giveUp = giveUp;
+  }
+
+  void ask() {
+    if (reply.isDone()) {
+      return;
+    }
+    Duration wait = Deadlines.left(giveUp.minimum(Deadlines.after(WAIT_MAX)));
+    AwaitJoinRequest request = join.awaitRequest().setWaitMs(Deadlines.millis(wait)).build();
+    try {
+      cluster.coordinators
+          .start(Verb.AWAIT_JOIN, Routes.groupOf(join.gtrid), request, wait, cluster.background)
+          .whenCompleteAsync((answer, failure) -> proceed(answer), cluster.background::startOrRun);
+    } catch (RuntimeException e) {
+      reply.completeExceptionally(e);
+    }
+  }
+
+  /** The answer is null after a failure. */
+  private void proceed(AwaitJoinReply answer) {
+    if (reply.isDone()) {
+      return;
+    }
+    try {
+      AwaitJoinReply known = answer != null ? answer
+          : join.call(Verb.AWAIT_JOIN).send(join.awaitRequest().build(), Deadlines.left(giveUp));
+      if (Replies.isSettled(known.getOutcome()) || giveUp.isExpired()) {
+        reply.complete(known);
+      } else {
+        CompletableFuture.delayedExecutor(PAUSE_MS, MILLISECONDS, cluster.background::startOrRun)
+            .execute(this::ask);
+      }
+    } catch (CallFailure | RuntimeException e) {
+      reply.completeExceptionally(e);
+    }
+  }
+}

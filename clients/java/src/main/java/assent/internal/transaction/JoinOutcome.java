@@ -1,0 +1,73 @@
+package assent.internal.transaction;
+
+import assent.AbortCause;
+import assent.Result;
+import assent.internal.branch.OwnBranch;
+import assent.internal.transport.CallFailure;
+import assent.internal.transport.Deadlines;
+import assent.internal.transport.Verb;
+import io.grpc.Deadline;
+import io.grpc.Status;
+import java.util.concurrent.CompletionException;
+
+/** The outcome of a finished join's transaction, for the join's callbacks. */
+public final class JoinOutcome {
+  private JoinOutcome() {}
+
+  /**
+   * Waits for the outcome, and after a commit until the databases show the join's work. If they do
+   * not in time, it returns the decision.
+   */
+  public static Result await(JoinUnit join) {
+    Result known = join.awaitHeld();
+    Result decided = known != null ? known : awaitDecision(join);
+    if (decided.abort().cause() == AbortCause.PRESUMED && join.own.used().isEmpty()) {
+      throw Failures.unknown(join.gtrid, "the coordinator has no record of it, as after a commit "
+          + "without writes, and the join has used no connection");
+    }
+    boolean visible = join.remoteWork() == 0 && join.own.used().stream()
+        .allMatch(branch -> branch.finish() == OwnBranch.Finish.COMMITTED);
+    return visible || isComplete(decided) ? decided : pollApplied(join.cluster, decided);
+  }
+
+  private static Result awaitDecision(JoinUnit join) {
+    Deadline giveUp =
+        Deadlines.after(Deadlines.left(join.deadline).plus(join.cluster.timeouts.commit()));
+    Decision decision = new Decision(join, giveUp);
+    decision.ask();
+    try {
+      return Replies.of(join.gtrid, decision.reply.join());
+    } catch (CompletionException e) {
+      if (e.getCause() instanceof CallFailure failure
+          && failure.code() == Status.Code.UNIMPLEMENTED) {
+        return pollDecision(join, giveUp);
+      }
+      throw Failures.unknown(join.gtrid, e.getCause().getMessage());
+    }
+  }
+
+  /** For a leader without AwaitJoin. */
+  private static Result pollDecision(JoinUnit join, Deadline giveUp) {
+    try {
+      return Replies.of(join.gtrid, Queries.get(join.cluster, Verb.GET, join.gtrid,
+          Deadlines.left(giveUp), reply -> Replies.isSettled(reply.getTransaction().getOutcome())));
+    } catch (CallFailure failure) {
+      throw Failures.unknown(join.gtrid, failure.getMessage());
+    }
+  }
+
+  private static Result pollApplied(Cluster cluster, Result decided) {
+    String gtrid = decided.gtrid();
+    try {
+      Result later = Replies.of(gtrid, Queries.get(cluster, Verb.GET, gtrid,
+          cluster.timeouts.commit(), reply -> isComplete(Replies.of(gtrid, reply))));
+      return later.committed() ? later : decided;
+    } catch (CallFailure failure) {
+      return decided;
+    }
+  }
+
+  private static boolean isComplete(Result result) {
+    return !result.committed() || result.applied() || result.heuristic();
+  }
+}
