@@ -11,7 +11,8 @@ from typing import Dict, Optional
 
 from cluster import shared
 from deployments import deployment
-from policies import policy, tls_options
+from direct_tls_server import DirectTlsServer
+from policies import certificate, policy, tls_options
 from testbed import Testbed, stored_in
 
 JUNIT = Path(__file__).with_name("junit")
@@ -37,6 +38,24 @@ def servers() -> Dict[str, str]:
     return {"COORDINATOR": coordinator, "AGENT": agent, "POSTGRESQL_URL": shared().postgresql,
             "MARIADB_URL": "{}://{user}@{host}:{port}/{database}".format(
                 os.environ.get("ASSENT_JAVA_CONNECTOR", "mariadb"), **shared().mariadb)}
+
+
+def direct_tls_servers(bed: Testbed) -> Dict[str, str]:
+    """For each kind of certificate: the address of a server, and the file with its report."""
+    authority, other = Path(certificate("node1").ca_file).parent, bed.directory / "other-ca"
+    for arguments in (("init", other), ("node", other, "node1", "--host", "127.0.0.1"),
+                      ("node", authority, "elsewhere", "--host", "elsewhere.example")):
+        subprocess.check_output([f"{os.environ['ASSENT_BIN']}/assentctl", "certs", *arguments],
+                                env={"PATH": os.defpath})
+    variables = {}
+    for kind, files in (("RIGHT", Path(certificate("node1").cert_file)),
+                        ("OTHER_CA", other / "node1.pem"),
+                        ("OTHER_NAME", authority / "elsewhere.pem")):
+        report = bed.directory / f"{kind}.report"
+        server = bed.enter_context(DirectTlsServer(
+            bed.addresses[0], str(files), str(files.with_suffix(".key")), report))
+        variables[f"DIRECT_{kind}"] = f"{server.address},{report}"
+    return variables
 
 
 def java_with_virtual_threads() -> Optional[Path]:
@@ -69,7 +88,7 @@ class System(unittest.TestCase):
     def test_under_a_policy(self) -> None:
         with Testbed(policy()) as bed:
             self.junit("PolicyTest", {
-                **addresses(bed),
+                **addresses(bed), **direct_tls_servers(bed),
                 **{f"TLS_{name}": ",".join(tls_options(name).values())
                    for name in ("shop", "billing")}})
         self.assertEqual((stored_in("java"), stored_in("denied")), (["bank_pg", "bank_my"], []))

@@ -14,11 +14,16 @@ import assent.Tls;
 import assent.Transaction;
 import assent.TransactionOptions;
 import assent.UnavailableException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.List;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Mutual TLS, and a policy under which shop may write PostgreSQL and billing MariaDB. */
 final class PolicyTest {
@@ -29,6 +34,13 @@ final class PolicyTest {
 
   private static ClientOptions options(Tls tls) {
     return new ClientOptions().tls(tls).agentTls(tls);
+  }
+
+  private static void waitUntil(String what, Callable<Boolean> condition) throws Exception {
+    long giveUp = System.nanoTime() + Duration.ofMinutes(1).toNanos();
+    while (!condition.call()) {
+      assertTrue(System.nanoTime() - giveUp < 0, "never true: " + what);
+    }
   }
 
   @Test
@@ -57,6 +69,31 @@ final class PolicyTest {
           () -> shop.run(tx -> tx.execute("bank_my", "INSERT INTO entries VALUES ('denied')")));
       assertEquals(BranchCause.PERMISSION, error.abort().branchCause());
       assertFalse(error.retryable());
+    }
+  }
+
+  /** gRPC reaches the coordinator, and the direct connection a server with this certificate. */
+  @ParameterizedTest
+  @CsvSource({"RIGHT, accepted", "OTHER_CA, refused", "OTHER_NAME, refused"})
+  void directConnectionChecksTheCertificate(String kind, String expected) throws Exception {
+    String[] server = System.getenv("DIRECT_" + kind).split(",");
+    Path report = Path.of(server[1]);
+    try (AssentClient shop =
+        new AssentClient(options(certificate("shop")).coordinators(server[0]))) {
+      waitUntil("a handshake has ended",
+          () -> shop.run(Transaction::gtrid).committed() && Files.size(report) > 0);
+    }
+    assertEquals(List.of(expected), Files.readAllLines(report).stream().distinct().toList());
+  }
+
+  @Test
+  void directConnectionCarriesTheCallsWithTls() throws Exception {
+    try (Relay relay = new Relay(System.getenv("ASSENT_COORDINATORS"));
+        AssentClient shop =
+            new AssentClient(options(certificate("shop")).coordinators(relay.address()))) {
+      waitUntil("a direct connection has carried many calls",
+          () -> shop.run(Transaction::gtrid).committed() && relay.directRoundTrips() > 50);
+      assertFalse(relay.takeCalls().contains("Commit"), "a call was sent in plaintext");
     }
   }
 

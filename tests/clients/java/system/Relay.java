@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /** Forwards TCP connections to a server of the test, counts requests, and injects faults. */
 final class Relay implements AutoCloseable {
@@ -18,6 +19,7 @@ final class Relay implements AutoCloseable {
   }
 
   private static final int FRAME_HEADER_BYTES = 13;
+  private static final char DIRECT = 0xA5;
   /** The calls on a direct connection, by their first byte: the tag of a field of ClientCall. */
   private static final Map<Character, String> CALLS = Map.of('\022', "Begin", '\032', "Commit",
       '\042', "Rollback", '\052', "Get", '\062', "ReportFinished", '\122', "StartJoin",
@@ -28,6 +30,7 @@ final class Relay implements AutoCloseable {
   private final List<Socket> sockets = new CopyOnWriteArrayList<>();
   private final List<String> requests = new CopyOnWriteArrayList<>();
   private final Map<String, Hook> hooks = new ConcurrentHashMap<>();
+  private final AtomicInteger directRoundTrips = new AtomicInteger();
   private volatile boolean losesReplies;
   private volatile boolean olderLeader;
   private volatile String cutsAfter;
@@ -71,6 +74,11 @@ final class Relay implements AutoCloseable {
     return frame ? CALLS.getOrDefault(text.charAt(FRAME_HEADER_BYTES), "other") : "other";
   }
 
+  /** The most that one direct connection has carried. */
+  int directRoundTrips() {
+    return directRoundTrips.get();
+  }
+
   /** How many it has accepted. */
   int connections() {
     return sockets.size() / 2;
@@ -109,11 +117,16 @@ final class Relay implements AutoCloseable {
   private void forwardRequests(Socket from, Socket to, AtomicBoolean awaitsReply, AtomicBoolean cut)
       throws Exception {
     byte[] buffer = new byte[1 << 16];
+    boolean direct = false;
+    int roundTrips = 0;
     try (from; to) {
       for (int size; (size = from.getInputStream().read(buffer)) > 0;) {
         String text = new String(buffer, 0, size, StandardCharsets.ISO_8859_1);
+        direct |= roundTrips == 0 && text.charAt(0) == DIRECT;
         if (!awaitsReply.getAndSet(true)) {
           requests.add(text);
+          roundTrips++;
+          directRoundTrips.accumulateAndGet(direct ? roundTrips : 0, Math::max);
         }
         for (String trigger : hooks.keySet()) {
           Hook hook = text.contains(trigger) ? hooks.remove(trigger) : null;

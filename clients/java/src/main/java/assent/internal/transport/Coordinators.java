@@ -29,6 +29,7 @@ public final class Coordinators implements AutoCloseable {
   private static final Duration PAUSE_MAX = Duration.ofMillis(100);
 
   private final Dialer dialer;
+  private final DirectDialer direct;
   private final Routes routes;
   private final Duration attemptTimeout;
   private final Map<Address, Node> nodes = new ConcurrentHashMap<>();
@@ -43,6 +44,7 @@ public final class Coordinators implements AutoCloseable {
         Stream.of(addresses.split(",", -1)).map(one -> Address.parse(source, one)).toList();
     Checks.count(source, parsed.size(), 1, Routes.NODES_MAX);
     this.dialer = new Dialer(tls);
+    this.direct = new DirectDialer(tls);
     this.routes = new Routes(parsed);
     this.attemptTimeout = attemptTimeout;
     parsed.forEach(this::node);
@@ -102,7 +104,7 @@ public final class Coordinators implements AutoCloseable {
         Optional.ofNullable(nodes.remove(known)).ifPresent(Node::close);
       }
     }
-    return nodes.computeIfAbsent(address, key -> new Node(key, dialer));
+    return nodes.computeIfAbsent(address, key -> new Node(key, dialer, direct));
   }
 
   @Override

@@ -12,8 +12,6 @@ import io.grpc.ManagedChannel;
 import io.grpc.ManagedChannelBuilder;
 import io.grpc.TlsChannelCredentials;
 import java.io.IOException;
-import java.net.ProxySelector;
-import java.net.URI;
 
 /** Creates gRPC channels with one TLS configuration. */
 final class Dialer {
@@ -63,10 +61,4 @@ final class Dialer {
     }
   }
 
-  /** Whether a plain socket reaches the server as gRPC does. */
-  boolean isPlainTcp(Address address) {
-    ProxySelector proxies = ProxySelector.getDefault();
-    return tls == null && (proxies == null || proxies.select(URI.create("https://" + address))
-        .stream().allMatch(proxy -> proxy.type() == java.net.Proxy.Type.DIRECT));
-  }
 }

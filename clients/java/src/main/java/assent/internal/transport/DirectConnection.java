@@ -10,6 +10,7 @@ import java.io.BufferedInputStream;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
@@ -40,14 +41,20 @@ final class DirectConnection implements AutoCloseable {
   private final Socket socket = new Socket(java.net.Proxy.NO_PROXY);
   private final ReentrantLock writing = new ReentrantLock();
   private InputStream input;
+  private OutputStream output;
   private long usedAt;
 
-  void open(Address address, DirectOffer offer, Duration timeout) throws IOException {
+  /** {@code tls} is null for plaintext. */
+  void open(Address address, DirectTls tls, DirectOffer offer, Duration timeout)
+      throws IOException {
     socket.setTcpNoDelay(true);
     socket.connect(new InetSocketAddress(address.host(), address.port()),
         Deadlines.millis(timeout));
-    input = new BufferedInputStream(socket.getInputStream());
     socket.getOutputStream().write(FIRST_BYTE);
+    socket.setSoTimeout(Deadlines.millis(timeout));
+    Socket stream = tls == null ? socket : tls.secure(socket, address);
+    input = new BufferedInputStream(stream.getInputStream());
+    output = stream.getOutputStream();
     send(HELLO, 0, offer.toByteArray());
     receive(HELLO, Deadlines.after(timeout));
     usedAt = System.nanoTime();
@@ -94,7 +101,7 @@ final class DirectConnection implements AutoCloseable {
         .putInt(payload.length).put(kind).putLong(id).put(payload).array();
     writing.lock();
     try {
-      socket.getOutputStream().write(frame);
+      output.write(frame);
     } finally {
       writing.unlock();
     }

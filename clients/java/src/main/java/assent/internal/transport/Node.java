@@ -29,7 +29,7 @@ final class Node implements AutoCloseable {
   private static final int RETRY_SECONDS_MAX = 600;
 
   private final Server server;
-  private final boolean plainTcp;
+  private final DirectDialer direct; // Null if only gRPC reaches it.
   private final Deque<DirectConnection> idle = new ConcurrentLinkedDeque<>();
   private final AtomicInteger connections = new AtomicInteger();
   private final HeldJoinSupport heldJoins = new HeldJoinSupport();
@@ -41,9 +41,9 @@ final class Node implements AutoCloseable {
   private Deadline nextOpen = Deadlines.after(Duration.ZERO);
   private int retrySeconds = 1;
 
-  Node(Address address, Dialer dialer) {
+  Node(Address address, Dialer dialer, DirectDialer direct) {
     server = new Server("coordinator", address, dialer);
-    plainTcp = dialer.isPlainTcp(address);
+    this.direct = direct.reaches(address) ? direct : null;
   }
 
   Server server() {
@@ -76,7 +76,7 @@ final class Node implements AutoCloseable {
       return CompletableFuture.failedFuture(tooOld(verb));
     }
     SharedConnection connection = shared;
-    if (connection == null && plainTcp && sharing.compareAndSet(false, true)) {
+    if (connection == null && direct != null && sharing.compareAndSet(false, true)) {
       background.later(Duration.ZERO, this::share);
     }
     CompletableFuture<R> reply = connection == null ? server.start(verb, request, deadline)
@@ -116,7 +116,8 @@ final class Node implements AutoCloseable {
 
   private <Q extends Message, R extends Message> R send(Verb<Q, R> verb, Q request,
       Deadline deadline) throws CallFailure {
-    if (plainTcp && verb.direct() != null && request.getSerializedSize() <= REQUEST_BYTES_MAX) {
+    if (direct != null && verb.direct() != null
+        && request.getSerializedSize() <= REQUEST_BYTES_MAX) {
       R reply = callDirectly(verb, request, deadline);
       if (reply != null) {
         return reply;
@@ -186,17 +187,16 @@ final class Node implements AutoCloseable {
   }
 
   private DirectConnection open() {
-    DirectConnection connection = new DirectConnection();
-    connections.incrementAndGet();
     try {
       DirectOffer offer = server.call(Verb.OFFER.ending(), DirectRequest.newBuilder()
           .setPurpose(DirectPurpose.DIRECT_PURPOSE_TRANSACTIONS).build(),
           Deadlines.after(OPEN_TIMEOUT));
-      connection.open(server.address(), offer, OPEN_TIMEOUT);
+      DirectConnection connection = direct.open(server.address(), offer, OPEN_TIMEOUT);
+      connections.incrementAndGet();
       retrySeconds = 1;
       return connection;
     } catch (CallFailure | IOException e) {
-      drop(connection);
+      Background.LOG.log(System.Logger.Level.DEBUG, "no direct connection", e);
       nextOpen = Deadline.after(retrySeconds, SECONDS);
       retrySeconds = Math.min(2 * retrySeconds, RETRY_SECONDS_MAX);
       return null;
