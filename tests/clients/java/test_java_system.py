@@ -45,8 +45,9 @@ def direct_tls_servers(bed: Testbed) -> Dict[str, str]:
     authority, other = Path(certificate("node1").ca_file).parent, bed.directory / "other-ca"
     for arguments in (("init", other), ("node", other, "node1", "--host", "127.0.0.1"),
                       ("node", authority, "elsewhere", "--host", "elsewhere.example")):
-        subprocess.check_output([f"{os.environ['ASSENT_BIN']}/assentctl", "certs", *arguments],
-                                env={"PATH": os.defpath})
+        subprocess.check_output(
+            [f"{os.environ['ASSENT_BIN']}/assentctl", "certs", *map(str, arguments)],
+            env={"PATH": os.defpath})
     variables = {}
     for kind, files in (("RIGHT", Path(certificate("node1").cert_file)),
                         ("OTHER_CA", other / "node1.pem"),

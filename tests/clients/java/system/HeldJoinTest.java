@@ -36,6 +36,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** The test's client is a called service with pools of one connection. Its caller has no relay. */
 final class HeldJoinTest extends Bank {
   private static final Logger LOG = Logger.getLogger("assent");
+  /** There the agent may roll a branch back first, and the client then closes its session. */
+  private static final boolean ON_MYSQL = System.getenv("ASSENT_TEST_MYSQL") != null;
   private static final TransactionOptions ONCE = TransactionOptions.DEFAULT.retryFor(Duration.ZERO);
 
   private final List<HikariDataSource> servicePools = new ArrayList<>();
@@ -122,19 +124,29 @@ final class HeldJoinTest extends Bank {
   }
 
   @Test
-  void sessionsOutliveCommitsAndRollbacks() throws Exception {
-    for (String row : "abcdefghij".split("")) { // On PostgreSQL, the agent also rolls back.
+  void sessionsOutliveCommits() throws Exception {
+    for (String row : List.of("a", "b", "c")) {
       assertEquals(2, commit(tx -> write(row)));
       assertEquals(0, borrowed());
+    }
+    assertKept("abc", "abc");
+    relays.values().forEach(database -> assertEquals(1, database.connections()));
+    assertEquals(List.of(), agent.takeRequests());
+  }
+
+  @Test
+  void sessionsOutliveRollbacks() throws Exception {
+    for (int i = 0; i < 10; i++) { // The agent may roll back at the same time.
       assertThrows(ArithmeticException.class, () -> caller.run(tx -> {
         call(tx.context(), joined -> write("x"));
         throw new ArithmeticException();
       }));
       waitUntil("both sessions have rolled back", () -> borrowed() == 0);
     }
-    assertKept("abcdefghij", "abcdefghij");
-    relays.values().forEach(database -> assertEquals(1, database.connections()));
-    assertEquals(List.of(), agent.takeRequests());
+    assertKept("", "");
+    assertEquals(1, relays.get(PG).connections());
+    assertTrue(ON_MYSQL || relays.get(MY).connections() == 1);
+    assertEquals(List.of(), logged);
   }
 
   @Test
@@ -281,7 +293,7 @@ final class HeldJoinTest extends Bank {
     assertEquals(0, borrowed());
     assertEquals(2, commit(tx -> write("b")));
     assertKept("b", "b");
-    assertEquals(1, relays.get(MY).connections());
+    assertTrue(ON_MYSQL || relays.get(MY).connections() == 1);
   }
 
   @Test
@@ -309,10 +321,21 @@ final class HeldJoinTest extends Bank {
   }
 
   @Test
+  void failedRollbackIsLogged() throws Exception {
+    relays.get(PG).cutAfter("ROLLBACK PREPARED");
+    assertThrows(ArithmeticException.class, () -> caller.run(tx -> {
+      call(tx.context(), joined -> write("a"));
+      throw new ArithmeticException();
+    }));
+    awaitLog("WARNING .* could not finish it, so an agent will");
+    assertKept("", "");
+  }
+
+  @Test
   void failedCommitIsLoggedAndLeftToTheAgent() throws Exception {
     relays.get(PG).cutAfter("COMMIT PREPARED");
     commit(tx -> write("a"));
-    awaitLog("WARNING .* could not commit it, so an agent will");
+    awaitLog("WARNING .* could not finish it, so an agent will");
     assertKept("a", "a");
   }
 

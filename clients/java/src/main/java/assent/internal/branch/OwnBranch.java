@@ -35,7 +35,7 @@ public final class OwnBranch {
     OVER
   }
 
-  /** What became of the application's attempt to commit a prepared branch. */
+  /** What became of the application's attempt to finish a prepared branch. */
   public enum Finish { NOT_TRIED, COMMITTED, LEFT_TO_AGENT, BRANCH_MISSING }
 
   /** A call of the driver; it receives the SQL to send. */
@@ -437,8 +437,9 @@ public final class OwnBranch {
 
   /** After ABORTED. */
   public void rollBack() {
-    if (state == State.PREPARED) {
-      tryFinish(sql.steps.getRollbackList());
+    Exception error = state == State.PREPARED ? tryFinish(sql.steps.getRollbackList()) : null;
+    if (error != null && lease.isDiscarded() && !DatabaseErrors.branchVanished(error)) {
+      finish = Finish.LEFT_TO_AGENT;
     }
   }
 

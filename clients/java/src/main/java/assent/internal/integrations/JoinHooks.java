@@ -31,7 +31,8 @@ public final class JoinHooks {
   /** The hook receives a status of TransactionSynchronization. Those of one join run in order. */
   public void afterOutcome(JoinUnit join, IntConsumer hook) {
     CompletableFuture<Integer> added = lastHooks.compute(join, (same, last) ->
-        (last != null ? last : CompletableFuture.supplyAsync(() -> awaitStatus(join), threads))
+        (last != null ? last
+            : join.holdEnded().handleAsync((result, failure) -> awaitStatus(join), threads))
             .thenApplyAsync(status -> run(hook, status), threads));
     added.thenRun(() -> lastHooks.remove(join, added));
   }

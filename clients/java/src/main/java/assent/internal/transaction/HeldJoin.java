@@ -68,7 +68,7 @@ final class HeldJoin {
         giveBack(OwnBranch::commit);
         ended.complete(logViolation(confirm(decided)));
       } else if (decided != null && decided.aborted()) {
-        giveBack(this::rollBack);
+        giveBack(OwnBranch::rollBack);
         ended.complete(logViolation(decided));
       } else {
         giveBack(branch -> { });
@@ -80,18 +80,6 @@ final class HeldJoin {
           + e.getMessage(), e instanceof OutcomeUnknownException ? null : e);
       ended.completeExceptionally(e);
     }
-  }
-
-  private void rollBack(OwnBranch branch) {
-    branch.rollBack();
-    if (branch.lease().isDiscarded()) {
-      logLeftToAgent(branch.gid(), "roll it back");
-    }
-  }
-
-  private void logLeftToAgent(String gid, String action) {
-    Background.LOG.log(Level.WARNING,
-        join + ": the session of branch " + gid + " could not " + action + ", so an agent will");
   }
 
   private void giveBack(Consumer<OwnBranch> finish) {
@@ -106,13 +94,16 @@ final class HeldJoin {
     } finally {
       cluster.heldJoins.unreserve(branches.size());
     }
+    for (String gid : gids(OwnBranch.Finish.LEFT_TO_AGENT)) {
+      Background.LOG.log(Level.WARNING,
+          join + ": the session of branch " + gid + " could not finish it, so an agent will");
+    }
   }
 
   /** A commit that has failed may have had its effect, so its branch is not named as released. */
   private Result confirm(Result decided) {
     gids(OwnBranch.Finish.COMMITTED).forEach(gid -> cluster.reports.add(join.gtrid, gid));
     cluster.reports.sendNow(join.gtrid);
-    gids(OwnBranch.Finish.LEFT_TO_AGENT).forEach(gid -> logLeftToAgent(gid, "commit it"));
     return Confirmation.verdict(cluster, decided, gids(OwnBranch.Finish.BRANCH_MISSING));
   }
 

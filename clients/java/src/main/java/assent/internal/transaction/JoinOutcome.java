@@ -19,7 +19,7 @@ public final class JoinOutcome {
    * not in time, it returns the decision.
    */
   public static Result await(JoinUnit join) {
-    Result known = join.awaitHeld();
+    Result known = join.holdEnded().join();
     Result decided = known != null ? known : awaitDecision(join);
     if (decided.abort().cause() == AbortCause.PRESUMED && join.own.used().isEmpty()) {
       throw Failures.unknown(join.gtrid, "the coordinator has no record of it, as after a commit "

@@ -37,6 +37,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 
 /** Work in a transaction that another process began (docs/internals/protocols.md 5.5). */
 public final class JoinUnit extends Unit {
@@ -220,9 +221,9 @@ public final class JoinUnit extends Unit {
     return AwaitJoinRequest.newBuilder().setGtrid(gtrid).setToken(token);
   }
 
-  /** Waits until its held sessions are given back. Null if they did not get the outcome. */
-  Result awaitHeld() {
-    return held == null ? null : held.ended.join();
+  /** Completes when it holds no session: with null if none has received the outcome. */
+  public CompletableFuture<Result> holdEnded() {
+    return held == null ? CompletableFuture.completedFuture(null) : held.ended;
   }
 
   /** Whether its leader is known to remember a commit without writes, which is not logged. */
