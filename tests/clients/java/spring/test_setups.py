@@ -67,10 +67,12 @@ class Setups(transcript.TranscriptTest):
         for name in ("outer pool starts early", "outer pool starts in a transaction"):
             self.expect_failure(name, "put the pool inside")
 
+    def test_the_application_need_not_reach_an_agent(self) -> None:
+        self.expect("agent unreachable", "", "inner")
+
     def test_an_unreachable_server_is_named(self) -> None:
-        for server in ("coordinator", "agent"):
-            self.expect_failure(f"{server} down", "TransientDataAccessResourceException",
-                                f"{server} {self.closed}")
+        self.expect_failure("coordinator down", "TransientDataAccessResourceException",
+                            f"coordinator {self.closed}")
         self.expect_failure("database down", "SQLTransientConnectionException", "bank_pg",
                             self.closed)
 

@@ -40,7 +40,7 @@ public class OutageCases implements Cases {
   @Override
   public void addTo(Transcript transcript) {
     transcript.add("coordinator down", c -> writeWith(c, new ClientOptions().coordinators(closed)));
-    transcript.add("agent down", c -> writeWith(c, new ClientOptions().agents(closed)));
+    transcript.add("agent unreachable", c -> writeWith(c, new ClientOptions().agents(closed)));
     transcript.add("database down", this::writeToClosedPort);
     transcript.add("postgresql connection lost", c -> methods.required(() -> {
       c.write("inner");
