@@ -2,7 +2,6 @@ package assent.internal.transaction;
 
 import assent.AbortCause;
 import assent.Result;
-import assent.internal.branch.OwnBranch;
 import assent.internal.transport.CallFailure;
 import assent.internal.transport.Deadlines;
 import assent.internal.transport.Verb;
@@ -15,7 +14,7 @@ public final class JoinOutcome {
   private JoinOutcome() {}
 
   /**
-   * Waits for the outcome, and after a commit until the databases show the join's work. If they do
+   * Waits for the outcome, and after a commit until all databases show it. If they do
    * not in time, it returns the decision.
    */
   public static Result await(JoinUnit join) {
@@ -25,9 +24,7 @@ public final class JoinOutcome {
       throw Failures.unknown(join.gtrid, "the coordinator has no record of it, as after a commit "
           + "without writes, and the join has used no connection");
     }
-    boolean visible = join.remoteWork() == 0 && join.own.used().stream()
-        .allMatch(branch -> branch.finish() == OwnBranch.Finish.COMMITTED);
-    return visible || isComplete(decided) ? decided : pollApplied(join.cluster, decided);
+    return isComplete(decided) ? decided : pollApplied(join.cluster, decided);
   }
 
   private static Result awaitDecision(JoinUnit join) {
