@@ -44,11 +44,13 @@ FinishReply ReplyOfFinish(std::string_view code) {
   const auto has = [code](Condition condition) {
     return database_errors::Has(condition, database_errors::Phase::kFinish, code, "");
   };
+  // Another session is finishing the branch, so it is still listed.
+  if (code == "55000") return FinishReply::kAskAgain;
   if (has(Condition::kBranchMissing)) return FinishReply::kAbsent;
   if (has(Condition::kReadOnlyServer)) return FinishReply::kReadOnlyServer;
   if (has(Condition::kFinishRefused)) return FinishReply::kRefused;
   if (has(Condition::kInTransaction)) return FinishReply::kUncleanSession;
-  return FinishReply::kAskAgain;  // 55000 busy, 57014 timed out, class 53, and the unforeseen.
+  return FinishReply::kAskAgain;  // 57014 timed out, class 53, and the unforeseen.
 }
 
 }  // namespace assent::adapters::postgres

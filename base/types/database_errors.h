@@ -24,7 +24,7 @@ enum class Phase : uint8_t {
 
 enum class Condition : uint8_t {
   kBranchLeft,  // The session is no longer in its XA branch.
-  kBranchMissing,  // No such prepared branch. This does not tell how it ended.
+  kBranchMissing,  // No such prepared branch, or another session is finishing it. This does not tell how it ended.
   kBranchRolledBack,  // The XA branch has failed, not only the statement.
   kCancelled,  // The server has interrupted the statement.
   kCommitRejected,  // COMMIT has rolled back. Any other error may follow a commit.
@@ -276,6 +276,8 @@ inline constexpr Rule<Cause> kCauseRules[] = {
 inline constexpr Rule<Condition> kConditionRules[] = {
     {Condition::kBranchMissing, "42704", 16, {}},
     {Condition::kBranchMissing, "", 16, {"transaction with identifier", "does not exist"}},
+    {Condition::kBranchMissing, "55000", 16, {}},
+    {Condition::kBranchMissing, "", 16, {"transaction with identifier", "is busy"}},
     {Condition::kCancelled, "57014", 31, {}},
     {Condition::kCommitRejected, "23", 8, {}},
     {Condition::kCommitRejected, "P0", 8, {}},

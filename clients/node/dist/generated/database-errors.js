@@ -193,6 +193,8 @@ const CAUSES = [
 const CONDITIONS = [
     ["BRANCH_MISSING", "42704", 16, []],
     ["BRANCH_MISSING", "", 16, ["transaction with identifier", "does not exist"]],
+    ["BRANCH_MISSING", "55000", 16, []],
+    ["BRANCH_MISSING", "", 16, ["transaction with identifier", "is busy"]],
     ["CANCELLED", "57014", 31, []],
     ["COMMIT_REJECTED", "23", 8, []],
     ["COMMIT_REJECTED", "P0", 8, []],

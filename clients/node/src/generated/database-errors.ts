@@ -12,7 +12,7 @@ export type Phase = keyof typeof PHASES;
 
 export type Condition = (
   | "BRANCH_LEFT" // The session is no longer in its XA branch.
-  | "BRANCH_MISSING" // No such prepared branch. This does not tell how it ended.
+  | "BRANCH_MISSING" // No such prepared branch, or another session is finishing it. This does not tell how it ended.
   | "BRANCH_ROLLED_BACK" // The XA branch has failed, not only the statement.
   | "CANCELLED" // The server has interrupted the statement.
   | "COMMIT_REJECTED" // COMMIT has rolled back. Any other error may follow a commit.
@@ -211,6 +211,8 @@ export type Cause = typeof CAUSES[number][0] | "STATEMENT_FAILED";
 const CONDITIONS: readonly Rule<Condition>[] = [
   ["BRANCH_MISSING", "42704", 16, []],
   ["BRANCH_MISSING", "", 16, ["transaction with identifier", "does not exist"]],
+  ["BRANCH_MISSING", "55000", 16, []],
+  ["BRANCH_MISSING", "", 16, ["transaction with identifier", "is busy"]],
   ["CANCELLED", "57014", 31, []],
   ["COMMIT_REJECTED", "23", 8, []],
   ["COMMIT_REJECTED", "P0", 8, []],

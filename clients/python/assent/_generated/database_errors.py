@@ -14,7 +14,7 @@ class Phase(enum.Enum):
 
 class Condition(enum.Enum):
     BRANCH_LEFT = enum.auto()  # The session is no longer in its XA branch.
-    BRANCH_MISSING = enum.auto()  # No such prepared branch. This does not tell how it ended.
+    BRANCH_MISSING = enum.auto()  # No such prepared branch, or another session is finishing it. This does not tell how it ended.
     BRANCH_ROLLED_BACK = enum.auto()  # The XA branch has failed, not only the statement.
     CANCELLED = enum.auto()  # The server has interrupted the statement.
     COMMIT_REJECTED = enum.auto()  # COMMIT has rolled back. Any other error may follow a commit.
@@ -211,6 +211,8 @@ _CAUSES: _Rules = [
 _CONDITIONS: _Rules = [
     ("BRANCH_MISSING", "42704", 16, []),
     ("BRANCH_MISSING", "", 16, ["transaction with identifier", "does not exist"]),
+    ("BRANCH_MISSING", "55000", 16, []),
+    ("BRANCH_MISSING", "", 16, ["transaction with identifier", "is busy"]),
     ("CANCELLED", "57014", 31, []),
     ("COMMIT_REJECTED", "23", 8, []),
     ("COMMIT_REJECTED", "P0", 8, []),

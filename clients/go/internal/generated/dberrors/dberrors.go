@@ -33,7 +33,7 @@ type Condition string
 const (
 	// The session is no longer in its XA branch.
 	BranchLeft Condition = "BRANCH_LEFT"
-	// No such prepared branch. This does not tell how it ended.
+	// No such prepared branch, or another session is finishing it. This does not tell how it ended.
 	BranchMissing Condition = "BRANCH_MISSING"
 	// The XA branch has failed, not only the statement.
 	BranchRolledBack Condition = "BRANCH_ROLLED_BACK"
@@ -261,6 +261,8 @@ var causeRules = []rule[pb.BranchCause]{
 var conditionRules = []rule[Condition]{
 	{BranchMissing, "42704", 16, []string{}},
 	{BranchMissing, "", 16, []string{"transaction with identifier", "does not exist"}},
+	{BranchMissing, "55000", 16, []string{}},
+	{BranchMissing, "", 16, []string{"transaction with identifier", "is busy"}},
 	{Cancelled, "57014", 31, []string{}},
 	{CommitRejected, "23", 8, []string{}},
 	{CommitRejected, "P0", 8, []string{}},

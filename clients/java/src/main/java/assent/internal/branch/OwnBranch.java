@@ -450,8 +450,7 @@ public final class OwnBranch {
       clean = true;
       return null;
     } catch (SQLException | RuntimeException e) {
-      clean = !sql.steps.getTiedToSession()
-          && (DatabaseErrors.branchVanished(e) || DatabaseErrors.branchBusy(e));
+      clean = !sql.steps.getTiedToSession() && DatabaseErrors.branchVanished(e);
       return e;
     } finally {
       state = State.ENDING;

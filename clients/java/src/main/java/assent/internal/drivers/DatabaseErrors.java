@@ -53,11 +53,6 @@ public final class DatabaseErrors {
         || has(Condition.PREPARED_ROLLED_BACK, Phase.FINISH, error);
   }
 
-  /** PostgreSQL: whether another session is finishing the branch, as an agent does at an abort. */
-  public static boolean branchBusy(Throwable error) {
-    return hasState(error, "55000");
-  }
-
   public static boolean isConflict(BranchCause cause) {
     return cause == BranchCause.SERIALIZATION || cause == BranchCause.DEADLOCK
         || cause == BranchCause.LOCK_TIMEOUT;

@@ -18,7 +18,7 @@ public final class ErrorTable {
   /** A fact that an error establishes. */
   public enum Condition {
     BRANCH_LEFT, // The session is no longer in its XA branch.
-    BRANCH_MISSING, // No such prepared branch. This does not tell how it ended.
+    BRANCH_MISSING, // No such prepared branch, or another session is finishing it. This does not tell how it ended.
     BRANCH_ROLLED_BACK, // The XA branch has failed, not only the statement.
     CANCELLED, // The server has interrupted the statement.
     COMMIT_REJECTED, // COMMIT has rolled back. Any other error may follow a commit.
@@ -308,6 +308,9 @@ public final class ErrorTable {
       new Rule("BRANCH_MISSING", "42704", 16),
       new Rule("BRANCH_MISSING", "", 16,
           "transaction with identifier", "does not exist"),
+      new Rule("BRANCH_MISSING", "55000", 16),
+      new Rule("BRANCH_MISSING", "", 16,
+          "transaction with identifier", "is busy"),
       new Rule("CANCELLED", "57014", 31),
       new Rule("COMMIT_REJECTED", "23", 8),
       new Rule("COMMIT_REJECTED", "P0", 8),
