@@ -52,8 +52,8 @@ def check_only_the_opener_executes(bed: Testbed) -> None:
         begun, entry = bed.begin("shop"), unique()
         gid = bed.open(opener, begun, "bank_pg", "SELECT 'private'", open_id="1").gid
         connection = bed.pg.grpc(other)
-        for seq in (1, 2):  # The stored reply, and new work.
-            request = {"gid": gid, "seq": seq, "statements": [{"sql": insert(entry)}]}
+        for seq, sql in ((1, "SELECT 'private'"), (2, insert(entry))):  # Stored reply, new work.
+            request = {"gid": gid, "seq": seq, "statements": [{"sql": sql}]}
             for call in ("Execute", "ExecuteStream"):
                 with denied(f"{other} may not call {call}"):
                     connection.call(call, **request)
