@@ -24,7 +24,7 @@ enum class Phase : uint8_t {
 
 enum class Condition : uint8_t {
   kBranchLeft,  // The session is no longer in its XA branch.
-  kBranchMissing,  // No such prepared branch, or another session is finishing it. This does not tell how it ended.
+  kBranchMissing,  // No such prepared branch, or a busy one. Its outcome is unknown.
   kBranchRolledBack,  // The XA branch has failed, not only the statement.
   kCancelled,  // The server has interrupted the statement.
   kCommitRejected,  // COMMIT has rolled back. Any other error may follow a commit.

@@ -14,7 +14,7 @@ class Phase(enum.Enum):
 
 class Condition(enum.Enum):
     BRANCH_LEFT = enum.auto()  # The session is no longer in its XA branch.
-    BRANCH_MISSING = enum.auto()  # No such prepared branch, or another session is finishing it. This does not tell how it ended.
+    BRANCH_MISSING = enum.auto()  # No such prepared branch, or a busy one. Its outcome is unknown.
     BRANCH_ROLLED_BACK = enum.auto()  # The XA branch has failed, not only the statement.
     CANCELLED = enum.auto()  # The server has interrupted the statement.
     COMMIT_REJECTED = enum.auto()  # COMMIT has rolled back. Any other error may follow a commit.

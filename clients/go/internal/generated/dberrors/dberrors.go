@@ -33,7 +33,7 @@ type Condition string
 const (
 	// The session is no longer in its XA branch.
 	BranchLeft Condition = "BRANCH_LEFT"
-	// No such prepared branch, or another session is finishing it. This does not tell how it ended.
+	// No such prepared branch, or a busy one. Its outcome is unknown.
 	BranchMissing Condition = "BRANCH_MISSING"
 	// The XA branch has failed, not only the statement.
 	BranchRolledBack Condition = "BRANCH_ROLLED_BACK"

@@ -18,7 +18,7 @@ public final class ErrorTable {
   /** A fact that an error establishes. */
   public enum Condition {
     BRANCH_LEFT, // The session is no longer in its XA branch.
-    BRANCH_MISSING, // No such prepared branch, or another session is finishing it. This does not tell how it ended.
+    BRANCH_MISSING, // No such prepared branch, or a busy one. Its outcome is unknown.
     BRANCH_ROLLED_BACK, // The XA branch has failed, not only the statement.
     CANCELLED, // The server has interrupted the statement.
     COMMIT_REJECTED, // COMMIT has rolled back. Any other error may follow a commit.
