@@ -105,24 +105,28 @@ class AcquireLockRequest(_message.Message):
     def __init__(self, name: _Optional[str] = ..., owner: _Optional[_Union[LockOwner, _Mapping]] = ..., shared: bool = ..., wait_ms: _Optional[int] = ..., label: _Optional[str] = ..., transaction_token: _Optional[str] = ..., confirms_grant: bool = ...) -> None: ...
 
 class AppHeld(_message.Message):
-    __slots__ = ["age_ms", "connection_id", "finisher", "local_name", "mark", "plans", "promoted", "tells"]
+    __slots__ = ["age_ms", "connection_id", "evidence", "finisher", "local_name", "mark", "plans", "positions", "promoted", "tells"]
     AGE_MS_FIELD_NUMBER: _ClassVar[int]
     CONNECTION_ID_FIELD_NUMBER: _ClassVar[int]
+    EVIDENCE_FIELD_NUMBER: _ClassVar[int]
     FINISHER_FIELD_NUMBER: _ClassVar[int]
     LOCAL_NAME_FIELD_NUMBER: _ClassVar[int]
     MARK_FIELD_NUMBER: _ClassVar[int]
     PLANS_FIELD_NUMBER: _ClassVar[int]
+    POSITIONS_FIELD_NUMBER: _ClassVar[int]
     PROMOTED_FIELD_NUMBER: _ClassVar[int]
     TELLS_FIELD_NUMBER: _ClassVar[int]
     age_ms: int
     connection_id: str
+    evidence: str
     finisher: Finisher
     local_name: str
     mark: str
     plans: bool
+    positions: bool
     promoted: bool
     tells: bool
-    def __init__(self, connection_id: _Optional[str] = ..., finisher: _Optional[_Union[Finisher, str]] = ..., age_ms: _Optional[int] = ..., mark: _Optional[str] = ..., tells: bool = ..., plans: bool = ..., promoted: bool = ..., local_name: _Optional[str] = ...) -> None: ...
+    def __init__(self, connection_id: _Optional[str] = ..., finisher: _Optional[_Union[Finisher, str]] = ..., age_ms: _Optional[int] = ..., mark: _Optional[str] = ..., tells: bool = ..., plans: bool = ..., promoted: bool = ..., local_name: _Optional[str] = ..., evidence: _Optional[str] = ..., positions: bool = ...) -> None: ...
 
 class BranchStatements(_message.Message):
     __slots__ = ["abandon", "begin", "check_primary", "check_writable", "commit", "mark", "one_phase_check", "one_phase_commit", "prepare", "prepare_tells", "rollback", "steps", "tag"]
@@ -155,7 +159,7 @@ class BranchStatements(_message.Message):
     def __init__(self, begin: _Optional[_Iterable[str]] = ..., prepare: _Optional[_Iterable[str]] = ..., abandon: _Optional[_Iterable[str]] = ..., commit: _Optional[str] = ..., rollback: _Optional[str] = ..., mark: _Optional[str] = ..., prepare_tells: bool = ..., check_primary: _Optional[str] = ..., check_writable: _Optional[str] = ..., one_phase_check: _Optional[str] = ..., one_phase_commit: _Optional[str] = ..., tag: _Optional[_Iterable[str]] = ..., steps: _Optional[_Union[BranchSteps, _Mapping]] = ...) -> None: ...
 
 class BranchSteps(_message.Message):
-    __slots__ = ["begin_inside", "commit", "commit_trace", "commit_trap", "ended_token", "marker", "marker_check", "one_phase_check_plan", "other_session_token", "prepare_check_plan", "prepare_unmarked", "promote", "release_trap", "rollback", "serializable", "tied_to_session", "trace_check", "trap_token"]
+    __slots__ = ["begin_inside", "commit", "commit_trace", "commit_trap", "ended_token", "marker", "marker_check", "one_phase_check_plan", "other_session_token", "position", "prepare_check_plan", "prepare_unmarked", "promote", "release_trap", "rollback", "serializable", "tied_to_session", "trace_check", "trap_token"]
     BEGIN_INSIDE_FIELD_NUMBER: _ClassVar[int]
     COMMIT_FIELD_NUMBER: _ClassVar[int]
     COMMIT_TRACE_FIELD_NUMBER: _ClassVar[int]
@@ -165,6 +169,7 @@ class BranchSteps(_message.Message):
     MARKER_FIELD_NUMBER: _ClassVar[int]
     ONE_PHASE_CHECK_PLAN_FIELD_NUMBER: _ClassVar[int]
     OTHER_SESSION_TOKEN_FIELD_NUMBER: _ClassVar[int]
+    POSITION_FIELD_NUMBER: _ClassVar[int]
     PREPARE_CHECK_PLAN_FIELD_NUMBER: _ClassVar[int]
     PREPARE_UNMARKED_FIELD_NUMBER: _ClassVar[int]
     PROMOTE_FIELD_NUMBER: _ClassVar[int]
@@ -183,6 +188,7 @@ class BranchSteps(_message.Message):
     marker_check: str
     one_phase_check_plan: str
     other_session_token: str
+    position: str
     prepare_check_plan: str
     prepare_unmarked: _containers.RepeatedScalarFieldContainer[str]
     promote: _containers.RepeatedScalarFieldContainer[str]
@@ -192,7 +198,7 @@ class BranchSteps(_message.Message):
     tied_to_session: bool
     trace_check: str
     trap_token: str
-    def __init__(self, serializable: bool = ..., tied_to_session: bool = ..., commit: _Optional[_Iterable[str]] = ..., rollback: _Optional[_Iterable[str]] = ..., prepare_unmarked: _Optional[_Iterable[str]] = ..., other_session_token: _Optional[str] = ..., promote: _Optional[_Iterable[str]] = ..., begin_inside: _Optional[_Iterable[str]] = ..., marker: _Optional[str] = ..., marker_check: _Optional[str] = ..., ended_token: _Optional[str] = ..., commit_trap: _Optional[str] = ..., trap_token: _Optional[str] = ..., release_trap: _Optional[str] = ..., commit_trace: _Optional[str] = ..., trace_check: _Optional[str] = ..., prepare_check_plan: _Optional[str] = ..., one_phase_check_plan: _Optional[str] = ...) -> None: ...
+    def __init__(self, serializable: bool = ..., tied_to_session: bool = ..., commit: _Optional[_Iterable[str]] = ..., rollback: _Optional[_Iterable[str]] = ..., prepare_unmarked: _Optional[_Iterable[str]] = ..., other_session_token: _Optional[str] = ..., promote: _Optional[_Iterable[str]] = ..., position: _Optional[str] = ..., begin_inside: _Optional[_Iterable[str]] = ..., marker: _Optional[str] = ..., marker_check: _Optional[str] = ..., ended_token: _Optional[str] = ..., commit_trap: _Optional[str] = ..., trap_token: _Optional[str] = ..., release_trap: _Optional[str] = ..., commit_trace: _Optional[str] = ..., trace_check: _Optional[str] = ..., prepare_check_plan: _Optional[str] = ..., one_phase_check_plan: _Optional[str] = ...) -> None: ...
 
 class ErrorDetail(_message.Message):
     __slots__ = ["gtrid", "leader", "reason", "retry_delay_ms"]
@@ -253,16 +259,18 @@ class RenewLeaseRequest(_message.Message):
     def __init__(self, client: _Optional[int] = ...) -> None: ...
 
 class Ticket(_message.Message):
-    __slots__ = ["agent_incarnation", "evidence", "gid", "read_only"]
+    __slots__ = ["agent_incarnation", "evidence", "gid", "position", "read_only"]
     AGENT_INCARNATION_FIELD_NUMBER: _ClassVar[int]
     EVIDENCE_FIELD_NUMBER: _ClassVar[int]
     GID_FIELD_NUMBER: _ClassVar[int]
+    POSITION_FIELD_NUMBER: _ClassVar[int]
     READ_ONLY_FIELD_NUMBER: _ClassVar[int]
     agent_incarnation: int
     evidence: str
     gid: str
+    position: str
     read_only: bool
-    def __init__(self, gid: _Optional[str] = ..., agent_incarnation: _Optional[int] = ..., evidence: _Optional[str] = ..., read_only: bool = ...) -> None: ...
+    def __init__(self, gid: _Optional[str] = ..., agent_incarnation: _Optional[int] = ..., evidence: _Optional[str] = ..., read_only: bool = ..., position: _Optional[str] = ...) -> None: ...
 
 class Value(_message.Message):
     __slots__ = ["blob", "boolean", "decimal", "integer", "real", "text"]
