@@ -12,7 +12,7 @@ namespace assent::coordinator {
 
 // Whether an agent's report is such an absence. Every other hazard is final.
 bool IsUnexplainedAbsence(link::BranchState state, std::string_view detail);
-// The detail for its HEUR record, which tells later leaders who reported it.
+// The detail for the HEUR record, which tells later leaders which agent reported the absence.
 std::string WithReporter(const std::string& detail, const std::string& agent);
 // The agent named by WithReporter. Empty: only an operator may forget this record.
 std::string ReporterOf(BranchEnd end, std::string_view detail);
@@ -25,7 +25,7 @@ class Absence {
 
   // The agent found the branch absent, so no later claim of that agent counts.
   void Reported(const std::string& agent) { answered_.insert(agent); }
-  // The agent may be told to commit after the absence, so its WILL proves nothing.
+  // The agent may receive COMMIT after the absence was reported, so its WILL proves nothing.
   void ToldLate(const std::string& agent) { told_late_.insert(agent); }
   // `state`: as in link::Claim, or kCommitting for WILL alone.
   // Only an agent's first answer counts in favor of the decision.
@@ -35,7 +35,8 @@ class Absence {
 
   // `awaited`: the agents whose answers are still worth waiting for.
   Verdict Judge(const std::set<std::string>& awaited) const;
-  // Whether a recorded hazard may be withdrawn: that takes more than WILL, and every answer.
+  // Whether a recorded hazard may be withdrawn. This requires stronger evidence than WILL, and an
+  // answer from every awaited agent.
   bool IsRefuted(const std::set<std::string>& awaited) const;
   bool ShouldAsk(const std::string& agent) const;
 
@@ -43,7 +44,7 @@ class Absence {
   link::BranchState decided() const {
     return commit_ ? link::BranchState::kCommitted : link::BranchState::kRolledBack;
   }
-  // The agent that carried out the decision; empty if none has said so.
+  // The agent that executed the decision; empty if no agent has claimed that.
   const std::string& finisher() const { return finisher_; }
 
  private:

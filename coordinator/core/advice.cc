@@ -51,7 +51,7 @@ bool VotersFavorCommit(const Evidence& evidence) {
   return highest != nullptr && highest->kind == FactKind::kAcceptedCommit;
 }
 
-// Why a branch may have ended without a trace, although everyone has answered.
+// Why a branch may have ended without a trace, although every database and agent has answered.
 std::string BlindSpot(const Evidence& evidence) {
   if (evidence.decision == Evidence::Decision::kExpired) {
     return "it is older than the retention period, and agents keep no record of ended transactions";
@@ -83,7 +83,7 @@ std::string BlindSpot(const Evidence& evidence) {
   return "";
 }
 
-// Branches are numbered from 0. One with a higher number than all known ones leaves no gap.
+// Branches are numbered from 0. A missing branch numbered above all known ones leaves no gap.
 std::string GapWarning(const Evidence& evidence) {
   std::set<uint32_t> numbers;
   for (const KnownBranch& known : evidence.branches) numbers.insert(known.gid.bqual.branch);
@@ -118,7 +118,7 @@ Advice CommitUnlessContradicted(const Evidence& evidence, const std::string& pro
 
 }  // namespace
 
-// What the database can't tell, the record may.
+// If the database does not know the outcome, the log or a journal may.
 bool KnownBranch::Committed() const {
   if (found && *found != branch::Found::kUnknown) return *found == branch::Found::kCommitted;
   return end == BranchEnd::kCommitted || end == BranchEnd::kHeuristicCommit;

@@ -1,5 +1,5 @@
-// What to do with a transaction whose decision the group does not know
-// (docs/internals/protocols.md 10.1). Pure.
+// Advice for a transaction whose decision the group does not know (docs/internals/protocols.md
+// 10.1). Pure.
 #pragma once
 
 #include <cstdint>
@@ -16,13 +16,13 @@
 
 namespace assent::coordinator {
 
-// One branch, by all that is known of it.
+// All the evidence about one branch.
 struct KnownBranch {
   Gid gid;
-  link::AgentAnswer answer = link::AgentAnswer::kRetry;  // What this group tells its agent.
-  std::optional<branch::Found> found;                    // Nothing: its database was not asked.
-  std::optional<BranchEnd> end;                          // How it ended, by the log or a journal.
-  // A later attempt exists, or the transaction is on record as committed without this one.
+  link::AgentAnswer answer = link::AgentAnswer::kRetry;  // The group's answer to an inquiry.
+  std::optional<branch::Found> found;                    // Unset if its database was not queried.
+  std::optional<BranchEnd> end;  // Its outcome according to the log or a journal.
+  // A later attempt exists, or the logged commit decision excludes this attempt.
   bool replaced = false;
   // Why a later attempt may exist without appearing in the evidence; empty if none can.
   std::string attempts_gap{};
@@ -45,7 +45,7 @@ struct Evidence {
   std::vector<KnownBranch> branches{};
   // By agent, with the facts about this transaction only.
   std::map<std::string, link::JournalReport> journals{};
-  std::vector<std::string> missing{};  // Who has not answered, each with the remedy.
+  std::vector<std::string> missing{};  // The parties that have not answered, with remedies.
   bool catalog_shrunk = false;         // A resource or an agent was removed since the restore.
   bool operator_committed = false;
   bool operator_rolled_back = false;

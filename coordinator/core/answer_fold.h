@@ -1,4 +1,4 @@
-// What several databases answer to one question, folded into one answer. Pure.
+// Reduces the results of one query on several databases to a single result. Pure.
 #pragma once
 
 #include <cstdint>
@@ -14,14 +14,17 @@ namespace assent::coordinator {
 
 class AnswerFold {
  public:
-  // "union": all rows, with the name of their database in front; "top:10": only those ten of them
-  // whose last column is the greatest. "sum", "min" and "max" fold the last column of the rows that
-  // are alike in all others; "sum,max" folds the last two. "count" counts the rows that are alike.
-  // Empty is "union". INVALID_ARGUMENT: anything else.
+  // `how` is one of:
+  // - "union" or empty: all rows, each prefixed with the name of its database.
+  // - "top:10": the ten such rows with the greatest last column.
+  // - "sum", "min", "max": aggregates the last column, grouped by all other columns. "sum,max"
+  //   aggregates the last two.
+  // - "count": counts equal rows.
+  // Returns INVALID_ARGUMENT for anything else.
   static Result<AnswerFold> Make(std::string_view how);
 
-  // The answers by name of their database. INVALID_ARGUMENT: they have different numbers of
-  // columns, something to be summed is no number, or values cannot be compared (typed_column.h).
+  // `answers` is keyed by database name. Returns INVALID_ARGUMENT if the column counts differ, a
+  // value to sum is not a number, or values cannot be compared (typed_column.h).
   Result<query::Rows> Fold(std::map<std::string, query::Rows> answers) const;
 
  private:
@@ -32,7 +35,7 @@ class AnswerFold {
   Result<query::Rows> FoldColumns(const std::map<std::string, query::Rows>& answers) const;
 
   Kind kind_ = Kind::kUnion;
-  std::vector<Step> steps_;  // Of the last columns.
+  std::vector<Step> steps_;  // One for each of the last columns.
   size_t top_ = 0;
 };
 

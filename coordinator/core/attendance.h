@@ -1,5 +1,5 @@
-// Which clients are there, and which have vanished: a process that dies closes its connections, and
-// who lives comes back. Pure: told what happened, it answers who is gone.
+// Tracks client liveness. A process that dies closes its connections, and a live one reconnects.
+// Pure: it takes connection events and reports the dead clients.
 #pragma once
 
 #include <cstdint>
@@ -13,19 +13,19 @@ namespace assent::coordinator {
 
 class Attendance {
  public:
-  // The random number that a client has given itself.
+  // A random id chosen by the client.
   using Client = uint64_t;
 
-  // A client that is missing for `grace` has vanished; zero: none ever has.
+  // A client that stays disconnected for `grace` is declared dead. Zero disables this.
   explicit Attendance(Duration grace) : grace_(grace) {}
 
-  // One more connection of it.
+  // The client opened a connection.
   void Came(Client client);
-  // One of them has ended. If it was the last: when to call TakeVanished.
+  // A connection closed. If it was the client's last, returns when to call TakeVanished.
   std::optional<MonotonicTime> Went(Client client, MonotonicTime now);
-  // As Went, where this node has ended it.
+  // Like Went, but this node closed the connection, so no grace period starts.
   void Dismissed(Client client);
-  // It will not be missed, unless it comes again.
+  // The client reported a clean shutdown. It is not declared dead unless it connects again.
   void SaidGoodbye(Client client);
 
   bool IsConnected(Client client) const {
@@ -33,14 +33,14 @@ class Attendance {
     return it != clients_.end() && it->second.connections > 0;
   }
 
-  // Each is told once, and is a stranger from then on.
+  // Returns the dead clients and forgets them, so each is reported once.
   std::vector<Client> TakeVanished(MonotonicTime now);
 
  private:
   struct State {
     int connections = 0;
     bool leaving = false;
-    std::optional<MonotonicTime> missed_at{};  // When it will have vanished.
+    std::optional<MonotonicTime> missed_at{};  // When it will be declared dead.
   };
 
   const Duration grace_;

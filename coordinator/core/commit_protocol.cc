@@ -90,16 +90,16 @@ const Gid& CommitProtocol::Add(const NewBranch& asked) {
   return branches_.back().gid;
 }
 
-// A gid is never prepared twice: nobody knows whether the old one is. Its vote is void, so it can
-// be rolled back at once, and has to be: it may hold the locks that the same work needs again. If
-// its PREPARE comes later still, the scan finds it.
+// A gid is never prepared twice, and it is unknown whether the old one is prepared. Its vote is
+// void, so it can be rolled back at once. It also must be, because it may hold locks that the
+// repeated work needs. If its PREPARE arrives even later, the scan finds it.
 // Model: RegisterAgain.
 std::vector<Action> CommitProtocol::RegisterAgain(const Register& event) {
   if (!WasGivenOut(*event.again) || event.again->bqual.resource != event.branch.resource) {
     return {RefuseRegistration{event.id, RegistrationRefusal::kUnknownBranch}};
   }
   Branch& branch = branches_[event.again->bqual.branch];
-  // Its service would take COMMITTED for the outcome of the voided attempt.
+  // The join's service would mistake COMMITTED for the outcome of the voided attempt.
   if (branch.app_held && !branch.app_held->join.empty()) {
     return {RefuseRegistration{event.id, RegistrationRefusal::kUnknownBranch}};
   }
@@ -157,9 +157,9 @@ void CommitProtocol::Count(const Ticket& ticket) {
   branch->voted_itself = branch->app_held && ticket.agent_incarnation == 0;
 }
 
-// The session of an agent-held branch is its holder's, and dies with it: what another agent, or
-// another life of it, has prepared under this gid is not the work that was asked for. An app-held
-// branch stands in the database for every agent to see.
+// The session of an agent-held branch belongs to its holder and dies with it. Anything that another
+// agent or another incarnation has prepared under this gid is not the requested work. An app-held
+// branch is visible in the database to every agent.
 bool CommitProtocol::MayVote(const Branch& branch, uint64_t agent_incarnation) {
   return branch.app_held || branch.holder == agent_incarnation || MutantOn(Mutant::kStrangerVotes);
 }
@@ -233,7 +233,7 @@ std::vector<Action> CommitProtocol::On(const VoteReceived& event) {
     branch->failure = event.failure;
     return Abort({.cause = AbortCause::kBranchVotedNo, .gid = event.gid, .failure = event.failure});
   }
-  // A yes that nobody asked for yet does not count: its branch may still take work.
+  // An unrequested YES does not count: its branch may still accept work.
   if (branch->phase != BranchPhase::kPreparing) return {};
   branch->phase = event.vote == Vote::kYes ? BranchPhase::kYes : BranchPhase::kReadOnly;
   branch->evidence = event.evidence;
@@ -252,7 +252,7 @@ std::vector<Action> CommitProtocol::On(const BranchLost& event) {
 std::vector<Action> CommitProtocol::On(const HolderRestarted& event) {
   Branch* branch = Find(event.gid);
   if (branch == nullptr) return {};
-  // The application's session does not die with an agent; and what voted yes is in the database.
+  // An application's session survives an agent, and a branch that voted YES is in the database.
   if (branch->app_held && !MutantOn(Mutant::kAppHeldLost)) return {};
   const bool unprepared =
       branch->phase == BranchPhase::kOpen || branch->phase == BranchPhase::kPreparing;
@@ -270,12 +270,12 @@ std::vector<Action> CommitProtocol::Abort(AbortReason reason) {
   abort_ = std::move(reason);
   std::vector<Action> actions;
   if (std::optional<Decision> to_end = ToEnd()) {
-    // Each is told until it has ended its branch.
+    // The abort is resent to each voter until it has finished its branch.
     return {Settle{.outcome = Outcome::kAborted, .abort = abort_, .to_end = std::move(to_end)}};
   }
   for (const Branch& branch : branches_) {
-    // Who voted read-only or no, or is lost, has rolled back already and waits for nothing. Except
-    // an application: its PREPARE may still be under way.
+    // A branch that voted read-only or NO, or was lost, has already rolled back and needs no
+    // message. The exception is a failed app-held branch: its PREPARE may still be in progress.
     if (branch.phase == BranchPhase::kReadOnly) continue;
     if (branch.phase == BranchPhase::kFailed && !branch.app_held) continue;
     actions.push_back(SendAbort{branch.gid, branch.app_held});

@@ -1,10 +1,9 @@
-// What every commit protocol has in common, from Begin to the last vote: the life of one global
-// transaction at the leader that issued it (docs/internals/protocols.md 1.2 and 4.1). Branches are
-// registered until Commit arrives; then each is prepared and votes. What follows is the protocol's
-// own: two_phase.h, three_phase.h, stage_recovery.h.
+// The part that all commit protocols share, from Begin to the last vote: the life cycle of one
+// global transaction at the leader that issued it (docs/internals/protocols.md 1.2 and 4.1).
+// Branches are registered until Commit arrives; then each is prepared and votes. The later steps
+// depend on the protocol: two_phase.h, three_phase.h, stage_recovery.h.
 //
-// Pure: told what happened, it answers what must happen next. It cannot wait, fail to send, or look
-// at the time.
+// Pure: it takes events and returns actions. It does not block, send or read the clock.
 #pragma once
 
 #include <cstdint>
@@ -20,12 +19,12 @@
 
 namespace assent::coordinator {
 
-// Branches of one transaction, and attempts of one branch. More are refused.
+// The maximum number of branches per transaction, and of attempts per branch.
 inline constexpr uint32_t kBranchesMax = 64;
 inline constexpr uint32_t kAttemptsMax = 64;
 
-// Names one request to register, so that a repeat is answered alike: chosen by the agent, unique
-// within its incarnation; or chosen by the client that calls AddBranch.
+// Identifies a registration request, so that a duplicate gets the same answer. Chosen either by the
+// agent, uniquely within its incarnation, or by the client that calls AddBranch.
 struct RegistrationId {
   uint64_t agent_incarnation = 0;
   uint64_t request = 0;
@@ -34,42 +33,42 @@ struct RegistrationId {
   auto operator<=>(const RegistrationId&) const = default;
 };
 
-// ---- What can happen --------------------------------------------------------------------------
+// ---- Events -------------------------------------------------------------------------------------
 
 struct NewBranch {
   std::string resource;
   std::optional<AppHeld> app_held;
-  // Otherwise: the incarnation of the agent that holds its session. Only its votes count.
+  // If not app-held: the incarnation of the agent that holds the session. Only its votes count.
   uint64_t holder = 0;
 };
 // Begin named these branches, at most kBranchesMax. They get the numbers 0, 1, ... in this order.
 struct RegisterAtBegin {
   std::vector<NewBranch> branches;
 };
-// An agent opened (or will open) a session for this transaction, or the application named one of
-// its own. `again` is a gid of this transaction whose PREPARE had an unclear end: its branch gets a
-// fresh attempt, and the vote of the old one is void.
+// An agent opened (or will open) a session for this transaction, or the application enlisted its
+// own. `again` is a gid of this transaction whose PREPARE had an unknown result: its branch gets a
+// new attempt, and the old attempt's vote is void.
 struct Register {
   RegistrationId id;
   NewBranch branch;
   std::optional<Gid> again;
 };
-// Again with more tickets while votes are awaited: those count too. A ticket never adds a branch,
-// and counts only for the newest attempt of one.
+// May be repeated with more tickets while votes are awaited; those count too. A ticket never adds a
+// branch, and counts only for the newest attempt of a branch.
 struct CommitAsked {
   std::vector<Ticket> tickets;
 };
 struct RollbackAsked {
   std::string message{};  // Names the operator, if the client did not ask for it.
 };
-// The transaction's own deadline, for which Commit must arrive in time.
+// The transaction's deadline, by which Commit must arrive.
 struct DeadlinePassed {};
-// Who began it has vanished, and nobody else can know what is still to be done.
+// The client that began the transaction is dead, and no other party knows what work remains.
 struct ClientGone {};
-// It waits for transactions that wait for it, and no database can see that.
+// The transaction is in a wait cycle that no single database can detect.
 struct DeadlockFound {
   std::string resource;  // Where it waits.
-  std::string message;   // For people: who waits for whom.
+  std::string message;   // A readable description of the cycle.
   bool self = false;     // It waits for another of its own branches.
 };
 // A join or a part of a batch has failed, or a join has not finished in time (join_table.h).
@@ -93,41 +92,40 @@ struct VoteReceived {
   BranchFailure failure;
   history::Stamp stamp{};
 };
-// A branch is gone before it was decided: the agent says so.
+// The agent reports that a branch was lost before the decision.
 struct BranchLost {
   Gid gid;
   BranchFailure failure;
 };
-// The agent that holds a branch's session is there with another incarnation.
+// The agent that held a branch's session has connected with a new incarnation.
 struct HolderRestarted {
   Gid gid;
   BranchFailure failure;
 };
-// The decision table has seen our entry: `accepted`, or ignored for the reason given.
+// The decision table has applied our entry, and either accepted it or ignored it for `why_not`.
 struct DecisionApplied {
   bool accepted = false;
   AbortCause why_not = AbortCause::kPresumed;
 };
 // The log wrote nothing, and never will.
 struct ProposalRefused {};
-// Leadership was lost midway; only what is applied later can tell.
+// Leadership was lost during the proposal. Only entries applied later reveal its result.
 struct ProposalInDoubt {};
-// An entry or snapshot of a later term was applied here, and our record was not among those before.
+// This node applied an entry or snapshot of a later term without having applied our record.
 struct LaterTermApplied {};
 
-// Three-phase commit: the decision table has seen the record of its voters; one of
-// them has answered; some have not for a while.
+// Three-phase commit: QBEGIN was applied; a voter answered; answers are overdue.
 struct BeginApplied {
   bool accepted = false;
   AbortCause why_not = AbortCause::kPresumed;
 };
 struct VoterAnswered {
-  size_t voter = 0;  // As of AskVoter.
+  size_t voter = 0;  // Numbered as in AskVoter.
   quorum::Answer answer;
 };
 struct AskAgain {};
 
-// One-phase commit alone. The session of the only writer asks for permission to commit.
+// One-phase commit only. The session of the sole writer requests permission to commit.
 struct LocalCommitWanted {
   std::vector<Ticket> tickets;
 };
@@ -146,7 +144,7 @@ using Event =
                  LaterTermApplied, BeginApplied, VoterAnswered, AskAgain, LocalCommitWanted,
                  OnePhaseRuledOut, LocalCommitEnded>;
 
-// ---- What must happen next, in this order -------------------------------------------------------
+// ---- Actions, to be performed in order ----------------------------------------------------------
 
 struct AcknowledgeRegistration {
   RegistrationId id;
@@ -177,21 +175,22 @@ struct SendAbort {
 // Log the voters of a three-phase commit, or the abort of a transaction with QBEGIN or STAGE.
 struct ProposeBegin {};
 struct ProposeAbort {};
-// The answer is VoterAnswered. Voters are numbered as the branches are; behind them, where their
-// number is even, stands the group.
+// The reply is VoterAnswered. Voters have the numbers of their branches. If the number of branches
+// is even, the group is an additional, last voter.
 struct AskVoter {
   size_t voter = 0;
   quorum::Request request;
 };
-// The outcome is known: tell every client that waits, now or later. The transaction may be dropped
-// from the live table after this (a commit goes on in phase two).
+// The outcome is known: reply to every client that waits now or asks later. The transaction may
+// then be dropped from the live table (a commit continues in phase two).
 struct Settle {
   Outcome outcome = Outcome::kAborted;
   std::optional<AbortReason> abort;
   // COMMITTED without any write: no record exists and none is needed.
   bool read_only = false;
-  // Of a three-phase commit whose voters are on record, or may be: all of them, who must hear the
-  // outcome and end their branches before anybody forgets it. No record says it yet.
+  // Set for a three-phase commit whose voters are or may be logged. Lists all voters: each must
+  // receive the outcome and finish its branch before any party forgets the transaction. The outcome
+  // is not logged yet.
   std::optional<Decision> to_end{};
   bool one_phase = false;  // The database decided, so no phase two follows.
 };
@@ -199,14 +198,14 @@ struct Settle {
 using Action = std::variant<AcknowledgeRegistration, RefuseRegistration, SendPrepare, ProposeCommit,
                             SendAbort, ProposeBegin, ProposeAbort, AskVoter, Settle>;
 
-// ---- The core ---------------------------------------------------------------------------------
+// ---- State machine ------------------------------------------------------------------------------
 
 class CommitProtocol {
  public:
   enum class Phase {
     kActive,
     kPreparing,
-    kProposed,  // Nothing that happens here can abort it any more: only what is on record tells.
+    kProposed,  // No local event can abort it any more; only logged records decide.
     kCommitted,
     kAborted
   };
@@ -218,14 +217,14 @@ class CommitProtocol {
     BranchPhase phase = BranchPhase::kOpen;
     std::string evidence;
     history::Stamp stamp{};
-    bool voted_itself = false;  // Its session did; no agent has looked.
+    bool voted_itself = false;  // Its session voted; no agent has verified it.
     BranchFailure failure;
   };
 
   virtual ~CommitProtocol() = default;
 
-  // Advances by one event. Repeated and late events are expected (messages are resent) and return
-  // no actions, except that a repeated Register is answered alike. Not thread-safe: one driver
+  // Advances by one event. Duplicate and late events are expected (messages are resent) and return
+  // no actions, except that a duplicate Register gets the same answer. Not thread-safe: one driver
   // thread owns each instance.
   std::vector<Action> Step(const Event& event);
 
@@ -249,15 +248,15 @@ class CommitProtocol {
  protected:
   CommitProtocol(Mode mode, Gtrid gtrid, std::string client_key);
 
-  // Every branch was asked for its vote just now.
+  // Called right after the votes of all branches were requested.
   virtual std::vector<Action> Prepared() { return {}; }
-  // Whether a yes that an agent gave to a caller counts.
+  // Whether a ticket (a YES that an agent returned to a caller) counts as a vote.
   virtual bool TakesTickets() const { return true; }
-  // Every branch that wrote has voted yes: `decision` lists them, and at least one.
+  // Called when every writing branch has voted YES. `decision` lists them, and is not empty.
   virtual std::vector<Action> Decide(Decision decision) = 0;
   // As Settle::to_end.
   virtual std::optional<Decision> ToEnd() const { return std::nullopt; }
-  // What happens to this protocol alone, such as the fate of what Decide has proposed.
+  // Handles protocol-specific events, such as the result of the proposal made by Decide.
   virtual std::vector<Action> TakeOwn(const Event& event) = 0;
 
   static bool MayVote(const Branch& branch, uint64_t agent_incarnation);
@@ -289,7 +288,7 @@ class CommitProtocol {
   void Count(const Ticket& ticket);
   std::vector<Action> DecideIfAllVoted();
   std::vector<Action> DecideReadOnly();
-  // Once the commit record is on its way to the log, nothing but the log can abort.
+  // Once the commit record is proposed, only the log can abort the transaction.
   bool MayStillAbort() const;
 
   const Mode mode_;

@@ -21,7 +21,7 @@ Deadlocks::Findings Deadlocks::Hear(const Source& source, const link::LockWaits&
     seen_.erase(source);
     return {};
   }
-  // A greater number is of another life of this program.
+  // A higher round number is from another run of this process.
   Seen now{.round = seen.round <= round_ ? seen.round : 0};
   for (const link::LockWait& one : seen.waits) {
     const auto same = heard.find({one.waiter, one.holder, one.wait});
@@ -43,7 +43,7 @@ Deadlocks::Findings Deadlocks::Judge(const Known& known) {
   return findings;
 }
 
-// Without those whose age is not known.
+// Omits transactions whose age is unknown.
 std::vector<Gtrid> Deadlocks::OldestFirst(const Graph& graph, const Known& known) {
   std::set<std::pair<MonotonicTime, Gtrid>> begun;
   for (const auto& [gtrid, node] : graph) {
@@ -84,7 +84,8 @@ std::vector<std::vector<Deadlocks::Step>> Deadlocks::Proved(
   return deadlocks;
 }
 
-// Where a round is under way for a cycle, none of its waits is newer than the round.
+// If a round is already in progress for a cycle, none of the cycle's waits is newer than that
+// round.
 std::vector<Deadlocks::Source> Deadlocks::BeginRound(const Counts& counts) {
   const Graph unproved = WaitsAt(0, counts);
   bool is_new = false;
@@ -145,9 +146,9 @@ void Deadlocks::Drop(std::vector<Gtrid> gtrids, Graph* graph) {
   }
 }
 
-// A shortest one, from there on; empty: there is none.
+// A shortest cycle, starting at `first`; empty if there is none.
 std::vector<Deadlocks::Step> Deadlocks::CycleThrough(const Gtrid& first, const Graph& graph) {
-  std::map<Gtrid, Edge> reached;  // By which wait, of whoever was reached before.
+  std::map<Gtrid, Edge> reached;  // The wait by which each transaction was first reached.
   std::vector<Gtrid> queue = {first};
   for (size_t next = 0; next < queue.size() && !reached.contains(first); ++next) {
     const Gtrid waiter = queue[next];
@@ -168,8 +169,8 @@ std::vector<Deadlocks::Step> Deadlocks::CycleThrough(const Gtrid& first, const G
   return cycle;
 }
 
-// Who is only before somebody in the queue for a lock keeps him waiting, too, and its end would
-// help nobody. Who waits in one database and keeps somebody waiting in another holds a lock there.
+// A transaction that is merely ahead in a lock's queue also blocks others, but aborting it would
+// not help. One that waits in one database and blocks a transaction in another holds a lock there.
 void Deadlocks::BeginWithVictim(const Ranks& ranks, std::vector<Step>* cycle) {
   auto victim = cycle->end();
   auto before = cycle->end() - 1;

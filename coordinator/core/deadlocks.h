@@ -1,11 +1,11 @@
-// Finds transactions that wait for each other over several databases, which no database can see
+// Detects deadlocks that span several databases, which no single database can see
 // (docs/internals/protocols.md 5.2).
 //
-// What is heard of two databases is not of one moment, so that a cycle of waits may never have
-// existed. So when there seems to be one, a round begins: the databases are looked at again. A wait
-// that was heard of before the round and is still the same in a look that began after it has lasted
-// through the moment when the round began. A cycle of such waits was a deadlock at that moment, and
-// nothing but an abort ends it.
+// Samples of two databases are not simultaneous, so an apparent cycle of waits may never have
+// existed. An apparent cycle therefore starts a round, in which the databases are sampled again. A
+// wait that was reported before the round, and is unchanged in a sample that began after the round
+// started, existed at the start of the round. A cycle of such waits was a deadlock at that moment,
+// and only an abort ends it.
 #pragma once
 
 #include <compare>
@@ -32,7 +32,7 @@ class Deadlocks {
 
     auto operator<=>(const Source&) const = default;
   };
-  // `waiter` waits in `resource` for the next of the cycle, and the last for the first.
+  // `waiter` waits in `resource` for the next step's waiter; the last waits for the first.
   struct Step {
     Gtrid waiter;
     std::string resource;
@@ -40,28 +40,29 @@ class Deadlocks {
     bool operator==(const Step&) const = default;
   };
   struct Findings {
-    // Each begins with the transaction that is to be aborted: the youngest that holds a lock.
+    // Each cycle starts with its victim: the youngest transaction that holds a lock.
     std::vector<std::vector<Step>> deadlocks;
-    std::vector<Source> look_again;  // With round().
+    std::vector<Source> look_again;  // To be sampled again, for round().
   };
-  // What the coordinator knows of a transaction.
+  // The coordinator's information about a transaction.
   struct Known {
-    // It is here, and nothing is decided about it.
+    // Whether the transaction is known here and undecided.
     std::function<bool(const Gtrid&)> undecided;
-    // Only asked of one that seems to be on a cycle. Nothing: not yet known, and its cycles wait.
+    // Called only for transactions on an apparent cycle. nullopt: not known yet, so its cycles are
+    // deferred.
     std::function<std::optional<MonotonicTime>(const Gtrid&)> begun_at;
   };
 
-  // Rounds are numbered from `round` on: agents may still answer to an earlier life of this
-  // program.
+  // Rounds are numbered from `round` on, because agents may still answer the rounds of an earlier
+  // run of this process.
   explicit Deadlocks(uint64_t round) : round_(round) {}
 
   Findings Hear(const Source& source, const link::LockWaits& seen, const Known& known);
-  // What follows from all that was heard, now that more is known.
+  // Evaluates the stored samples again, after `known` has gained information.
   Findings Judge(const Known& known);
-  // The newest that has begun. Agents name it in what they see from then on.
+  // The latest round started. Agents cite it in their later samples.
   uint64_t round() const { return round_; }
-  // Nothing more is heard on this link.
+  // Discards the samples of a closed link.
   void Close(uint64_t link);
 
  private:
@@ -69,10 +70,10 @@ class Deadlocks {
     Gtrid waiter;
     Gtrid holder;
     uint64_t wait = 0;
-    uint64_t since = 0;  // The round in which it was first heard of.
+    uint64_t since = 0;  // The round in which it was first reported.
   };
   struct Seen {
-    uint64_t round = 0;  // The newest that began before this look.
+    uint64_t round = 0;  // The latest round that started before this sample.
     std::vector<Wait> waits;
   };
   struct Edge {
@@ -81,26 +82,27 @@ class Deadlocks {
   };
   struct Node {
     std::vector<Edge> waits;
-    std::vector<Gtrid> behind;  // Who waits for it.
-    size_t holders_left = 0;    // Of `waits`.
+    std::vector<Gtrid> behind;  // The transactions that wait for this one.
+    size_t holders_left = 0;    // The number of `waits` whose holder is still in the graph.
     size_t behind_left = 0;
   };
   using Graph = std::map<Gtrid, Node>;
   using Counts = std::function<bool(const Gtrid&)>;
-  // The younger, the higher.
+  // Younger transactions rank higher.
   using Ranks = std::map<Gtrid, size_t>;
 
-  // Who may be on a cycle of waits that all lasted through the moment when `round` began; 0: of any
-  // that are known.
+  // The transactions that may be on a cycle of waits that all existed at the start of `round`.
+  // Round 0 considers all known waits.
   Graph WaitsAt(uint64_t round, const Counts& counts) const;
   static std::vector<Gtrid> OldestFirst(const Graph& graph, const Known& known);
   std::vector<std::vector<Step>> Proved(const std::vector<Gtrid>& oldest_first) const;
-  // Of the waits that still seem to form cycles, if a round has to begin for them.
+  // Starts a round if the remaining apparent cycles need one, and returns their sources.
   std::vector<Source> BeginRound(const Counts& counts);
-  // And whoever is on no cycle without them.
+  // Removes `gtrids`, and then every transaction that is left without a holder or a waiter.
   static void Drop(std::vector<Gtrid> gtrids, Graph* graph);
   static std::vector<Step> CycleThrough(const Gtrid& first, const Graph& graph);
-  // `cycle` begins with its youngest, and that stays so if all of it is in one database.
+  // Rotates the victim to the front. `cycle` starts with its youngest transaction, which stays
+  // first if the whole cycle is in one database.
   static void BeginWithVictim(const Ranks& ranks, std::vector<Step>* cycle);
 
   std::map<Source, Seen> seen_;

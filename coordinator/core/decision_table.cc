@@ -92,7 +92,7 @@ ApplyAnswer DecisionTable::On(Term term, const QuorumBegin& record) {
   return ApplyAnswer::kAccepted;
 }
 
-// The log is the journal of the group, which keeps the rules of any other voter.
+// The log is the group's journal, and the group follows the same rules as any other voter.
 quorum::Voter DecisionTable::GroupVoter(const Begun& begun) {
   quorum::Voter voter;
   voter.Bind();
@@ -113,17 +113,17 @@ ApplyAnswer DecisionTable::On(Term, const QuorumAsked& record) {
   return ApplyAnswer::kAccepted;
 }
 
-// A voter answers alike when it is asked the same again.
+// A voter gives the same answer to a repeated request.
 std::optional<quorum::Answer> DecisionTable::GroupAnswers(const QuorumAsked& asked) const {
   const Begun* begun = FindBegun(asked.gtrid);
   if (begun == nullptr) return std::nullopt;
   return GroupVoter(*begun).Take(asked.request).answer;
 }
 
-// What the voters have decided holds whoever puts it on record, and in whichever term.
+// The voters' decision is valid regardless of which leader logs it, and in which term.
 ApplyAnswer DecisionTable::Learn(const Decision& record) {
   if (state_.begun.erase(record.gtrid) == 0) {
-    // Seen twice.
+    // A duplicate record.
     return Look(record.gtrid) == Word::kNoRecord ? ApplyAnswer::kNotFound
                                                  : ApplyAnswer::kAlreadyDecided;
   }
@@ -241,7 +241,7 @@ ApplyAnswer DecisionTable::On(Term, const KeysMoved& record) {
 ApplyAnswer DecisionTable::On(Term, const End& record) {
   ApplyAnswer answer = ApplyAnswer::kNotFound;
   for (const Gtrid& gtrid : record.gtrids) {
-    // Of an aborted one nothing has to stay: without a record it is aborted.
+    // An aborted transaction can be dropped: no record means aborted.
     if (auto begun = state_.begun.find(gtrid); begun != state_.begun.end()) {
       if (!begun->second.aborted) continue;
       state_.begun.erase(begun);
@@ -250,7 +250,7 @@ ApplyAnswer DecisionTable::On(Term, const End& record) {
       continue;
     }
     auto it = state_.unfinished.find(gtrid);
-    // A heuristic outcome stays on record until an operator forgets it, whatever END says.
+    // A heuristic outcome is kept until an operator forgets it, regardless of END.
     if (it == state_.unfinished.end() || !it->second.heuristics.empty()) continue;
     Finish(it);
     answer = ApplyAnswer::kAccepted;
@@ -263,8 +263,8 @@ ApplyAnswer DecisionTable::On(Term, const Heuristic& record) {
   if (!IsOfOurGroup(gtrid)) return ApplyAnswer::kForeign;
   auto it = state_.unfinished.find(gtrid);
   const bool listed = it != state_.unfinished.end() && ListsCommit(record.gid);
-  // No outcome against a decision is silent, whether that decision stands in a record or is
-  // presumed, or is too old to be told.
+  // Every outcome that contradicts a decision is recorded, whether that decision is logged,
+  // presumed, or too old to be known.
   auto& known = listed ? it->second.heuristics : state_.strays[gtrid];
   if (std::any_of(known.begin(), known.end(),
                   [&](const Heuristic& h) { return h.gid == record.gid; })) {

@@ -1,6 +1,7 @@
-// The replicated state machine: what the group's log says about transactions
+// The replicated state machine: the state of transactions according to the group's log
 // (docs/internals/protocols.md sections 3, 4.3 and 11). Deterministic: the same entries in the same
-// order make the same table on every replica. No clock: retention is counted in the leader's ticks.
+// order produce the same table on every replica. It reads no clock: retention is counted in the
+// leader's ticks.
 #pragma once
 
 #include <cstdint>
@@ -38,8 +39,8 @@ struct GroupStart {
   std::string cluster;
   std::string cluster_uuid;
   uint32_t group = 0;
-  // 0: not drawn yet. The first members of a group each write its first record, and must write the
-  // same, so they name no incarnation; the first that leads draws one and puts it on record.
+  // 0: not generated yet. The initial members of a group must write identical first records, so
+  // these omit the incarnation. The first leader generates one and logs it.
   uint64_t incarnation = 0;
   // The records that every node can read (log_features.h).
   uint32_t record_set = 0;
@@ -60,18 +61,19 @@ struct Heuristic {
 struct ForgetHeuristic {
   Gtrid gtrid;
 };
-// For how many ticks things are kept. Unset by older leaders: as the table's limits say.
+// Retention periods in ticks. Older leaders leave them unset; TableLimits then applies.
 struct Tick {
   std::optional<uint64_t> outcome_retention{};
   std::optional<uint64_t> key_retention{};
 };
 
-// ---- Of three-phase commits (docs/internals/protocols.md 7), whose outcome is decided by their
-// voters. There a Decision or an AbortDecision is what the group has learned.
+// ---- Three-phase commit -------------------------------------------------------------------------
+// The voters decide the outcome (docs/internals/protocols.md 7). A Decision or an AbortDecision
+// only records the outcome that the group has learned.
 struct QuorumVoter {
   Bqual bqual;
-  std::string agent;         // Whose journal has its words,
-  uint64_t incarnation = 0;  // and who it was when it was to vote.
+  std::string agent;         // The agent whose journal has this voter's records.
+  uint64_t incarnation = 0;  // That agent's incarnation when the vote was requested.
 
   bool operator==(const QuorumVoter&) const = default;
 };
@@ -81,26 +83,27 @@ struct QuorumBegin {
   Gtrid gtrid;
   std::vector<QuorumVoter> voters;
   std::string client_key;  // Empty: none.
-  std::string label{};     // As of Decision.
-  uint64_t at_ms = 0;      // As of Decision.
+  std::string label{};     // As in Decision.
+  uint64_t at_ms = 0;      // As in Decision.
 
   bool IsStage() const { return !voters.empty() && voters.front().bqual.mode == Mode::kParallel; }
   bool operator==(const QuorumBegin&) const = default;
 };
-// QPROM and QACC: the group, one more voter where their number is even, is asked to promise or to
-// accept. What it answers depends on the records before: DecisionTable::GroupAnswers.
+// QPROM and QACC: a request to the group to promise or to accept. The group is an additional voter
+// if the number of branches is even. Its answer depends on the preceding records: see
+// DecisionTable::GroupAnswers.
 struct QuorumAsked {
   Gtrid gtrid;
   quorum::Request request;
 
   bool operator==(const QuorumAsked&) const = default;
 };
-// OUTCOME, if it is abort.
+// DECIDE-A: the outcome is abort.
 struct AbortDecision {
   Gtrid gtrid;
 };
 
-// LOCKS: who gets named locks, and who has them no more.
+// LOCKS: grants and releases of named locks.
 struct LockChanges {
   std::vector<LockChange> changes;
 };
@@ -111,7 +114,7 @@ using Record =
                  KeysMoved, GroupNote, RecordSetRaised, CatalogChange, AgentDrained, BackupTaken,
                  access::PolicyRecord, OnePhaseFrom, OnePhaseEnds, HistoryChange>;
 
-// What applying a record did. The driver acts on this, never on durability alone.
+// The result of applying a record. The driver acts on this, never on durability alone.
 enum class ApplyAnswer {
   kAccepted,
   kWrongTerm,       // DECIDE-C of an epoch other than its entry's term: it never counts.
@@ -119,17 +122,17 @@ enum class ApplyAnswer {
   kForgotten,       // At or below the watermark.
   kKeyConflict,     // Another transaction with this client key committed first: this one aborts.
   kForeign,         // Of another cluster, group or incarnation, or a second GroupStart.
-  kNotFound,        // END, HEUR or FORGET of a gtrid that is not on record.
+  kNotFound,        // END, HEUR or FORGET of a gtrid that is not logged.
 };
 
 // ---- The table ----------------------------------------------------------------------------------
 
-// Named maxima. Retention is part of the replicated state's meaning: the same on all replicas.
+// Retention affects the meaning of the replicated state, so it must be equal on all replicas.
 struct TableLimits {
   uint64_t outcome_retention_ticks = 7 * 24 * 60;  // With one tick a minute: 7 days.
   uint64_t key_retention_ticks = 60;
-  size_t keys_max = 1'000'000;     // Beyond it Begin with a key is refused, none is evicted early.
-  size_t recent_keys_max = 8'192;  // So many are moved to the archive at once.
+  size_t keys_max = 1'000'000;     // At this limit Begin with a key is refused; no early eviction.
+  size_t recent_keys_max = 8'192;  // This many keys are archived at once.
   // The limit on keys while the group's record set has no archive.
   size_t unarchived_keys_max = SIZE_MAX;
 };
@@ -142,17 +145,17 @@ class DecisionTable {
 
     bool operator==(const Unfinished&) const = default;
   };
-  // A three-phase or parallel commit that is on record, and not yet as committed.
+  // A three-phase or parallel commit whose voters are logged, but whose commit is not.
   struct Begun {
     QuorumBegin begin;
-    quorum::Ballot promised{};                   // By the group,
-    std::optional<quorum::Proposal> accepted{};  // as this.
+    quorum::Ballot promised{};                   // The group's promise as a voter.
+    std::optional<quorum::Proposal> accepted{};  // The proposal that the group accepted.
     bool aborted = false;
 
     bool operator==(const Begun&) const = default;
   };
   using Key = KeyArchive::Key;
-  // Everything, as plain values: what a snapshot keeps.
+  // The whole state as plain values, as stored in a snapshot.
   struct State {
     std::optional<GroupStart> group;
     uint64_t ticks = 0;
@@ -162,15 +165,15 @@ class DecisionTable {
     std::map<Gtrid, Unfinished> unfinished;  // Committed, END not yet applied.
     std::map<Gtrid, Begun> begun;
     EndedTransactions ended;  // Of the group's own incarnation.
-    // Of those that it was restored from, by incarnation, until all is forgotten.
+    // Of the incarnations before a restore, by incarnation, until all their outcomes have expired.
     std::map<uint64_t, EndedTransactions> older;
     std::map<std::string, Key> keys;  // The most recent idempotency keys.
     KeyArchive archived_keys;
     OperatorActs acts;
     NamedLocks locks;
-    std::vector<MoreGroups> more_groups;  // In the order of their counts.
+    std::vector<MoreGroups> more_groups;  // In ascending order of count.
     GroupLayout layout;                   // The newest; only in group 0.
-    KeysMoved moved;                      // By which this group takes client keys.
+    KeysMoved moved;  // The layout by which this group accepts idempotency keys.
     ResourceCatalog catalog;
     Maintenance maintenance;
     access::PolicyRecord policy;  // Only in group 0.
@@ -185,32 +188,33 @@ class DecisionTable {
   // Applies one record that was committed at `term`.
   ApplyAnswer Apply(Term term, const Record& record);
 
-  // What is on record about a gtrid of this group.
+  // The logged state of a gtrid of this group.
   enum class Word {
     kNoRecord,    // Or aborted.
     kBegun,       // A three-phase or parallel commit, whose outcome depends on its voters.
     kUnfinished,  // Committed; Find() has the decision.
     kEnded,       // Committed, every branch done; only a bit is left.
-    // Not unfinished, and at or below the watermark, or of another incarnation that it is not on
-    // record for: nobody can tell any more.
+    // The outcome is unknown: the gtrid is not unfinished, and is either at or below the watermark,
+    // or of another incarnation and without a record.
     kForgotten,
   };
   Word Look(const Gtrid& gtrid) const;
   const Unfinished* Find(const Gtrid& gtrid) const;
   const Begun* FindBegun(const Gtrid& gtrid) const;
-  // Of the gtrid's incarnation; null if there is none, or it is of another group.
+  // The ended transactions of the gtrid's incarnation. Null if none are stored, or the gtrid is of
+  // another group.
   const EndedTransactions* EndedOf(const Gtrid& gtrid) const;
-  // What the group answers as a voter, once the request is on record. Nothing: it was decided.
+  // The group's answer as a voter, once the request is logged. nullopt: already decided.
   std::optional<quorum::Answer> GroupAnswers(const QuorumAsked& asked) const;
   // True if a commit decision lists exactly this gid. For ended ones: the branch's winning attempt.
   bool ListsCommit(const Gid& gid) const;
-  // For how many ticks, at least, this gtrid or a newer one of its incarnation has been decided:
-  // the age of an unfinished commit that outlasts its leader. Nothing: no tick was counted since.
+  // A lower bound on the ticks since this gtrid, or a newer one of its incarnation, was decided. It
+  // gives the age of an unfinished commit that outlives its leader. nullopt: no tick since then.
   std::optional<uint64_t> TicksSince(const Gtrid& gtrid) const;
   // The evidence that the decision carries for this gid; empty if none or ended.
   std::string EvidenceOf(const Gid& gid) const;
 
-  // The heuristic outcomes on record that no unfinished commit of this gtrid lists, or null.
+  // The logged heuristic outcomes that no unfinished commit of this gtrid lists, or null.
   const std::vector<Heuristic>* FindStrays(const Gtrid& gtrid) const;
 
   const std::map<std::string, Gtrid>& begun_keys() const { return begun_keys_; }
@@ -229,14 +233,14 @@ class DecisionTable {
   // As NamedLocks::TakeChanged.
   std::vector<std::string> TakeChangedLocks() { return state_.locks.TakeChanged(); }
 
-  // Nothing: it has no incarnation yet, and can begin and answer nothing.
+  // nullopt while the group has no incarnation; it can't begin transactions or answer until then.
   const std::optional<GroupStart>& group() const;
-  // So many groups the cluster has, as the log of group 0 says.
+  // The number of groups in the cluster, according to the log of group 0.
   uint32_t groups() const {
     return state_.more_groups.empty() ? 1 : state_.more_groups.back().count;
   }
   const State& state() const { return state_; }
-  // Replaces everything by a snapshot's state.
+  // Replaces the whole state with a snapshot's.
   void Restore(State state);
 
  private:
@@ -270,14 +274,14 @@ class DecisionTable {
   bool IsOfOurGroup(const Gtrid& gtrid) const;            // Of any incarnation.
   void Finish(std::map<Gtrid, Unfinished>::iterator it);  // Only a bit stays.
   void ReleaseLocksOf(const Gtrid& gtrid);
-  // What keeps a transaction of this term from being put on record.
+  // Why the transaction can't be logged in this term; kAccepted if it can.
   ApplyAnswer WhyNot(Term term, const Gtrid& gtrid, const std::string& client_key) const;
   bool ArchivesKeys() const;
   void Keep(const std::string& client_key, const Gtrid& gtrid);
 
   const TableLimits limits_;
   State state_;
-  // The keys of state_, oldest first; made anew by Restore.
+  // The keys of state_, oldest first. Restore rebuilds it.
   std::deque<std::pair<uint64_t, std::string>> keys_by_age_;
   std::map<std::string, Gtrid> begun_keys_;  // Of three-phase commits that may still commit.
 };

@@ -22,8 +22,8 @@ bool EndedTransactions::Has(Position position) const {
 
 uint32_t EndedTransactions::WinnerOf(Position position, uint32_t branch) const {
   if (!Has(position)) return 0;
-  // Only the attempts that were not the first are kept. A branch that voted read-only at its first
-  // was never prepared, so nobody asks for it.
+  // Only attempts other than the first are stored. A branch whose first attempt voted read-only was
+  // never prepared, so no agent inquires about it.
   auto it = attempts.find(position);
   if (it == attempts.end()) return 1;
   auto winner = it->second.find(branch);
@@ -48,8 +48,8 @@ uint64_t EndedTransactions::Count() const {
 
 std::optional<uint64_t> EndedTransactions::DecidedBy(Position position) const {
   if (marks.empty() || marks.rbegin()->second < position) return std::nullopt;
-  // Positions grow with the ticks. There may be a mark for each minute of a week, and this is asked
-  // for each of many transactions.
+  // Binary search: positions grow with the ticks. There may be a mark for each minute of a week,
+  // and this is called for many transactions.
   uint64_t low = marks.begin()->first;
   uint64_t high = marks.rbegin()->first;
   while (low < high) {
@@ -69,7 +69,8 @@ void EndedTransactions::NoteDecided(Position position) {
 
 void EndedTransactions::Add(const Decision& decision) {
   const Position position = PositionOf(decision.gtrid);
-  // What the watermark has passed is forgotten the moment it ends: it was kept one by one.
+  // A transaction that the watermark has passed was kept only while unfinished, and is now
+  // forgotten.
   if (Forgot(position)) return;
   bits[position.epoch][position.seq / kWordBits] |= uint64_t{1} << position.seq % kWordBits;
   for (const DecidedBranch& branch : decision.branches) {
@@ -94,7 +95,7 @@ void EndedTransactions::ForgetUpTo(Position position) {
   watermark = position;
   bits.erase(bits.begin(), bits.lower_bound(position.epoch));
   if (auto epoch = bits.find(position.epoch); epoch != bits.end()) {
-    // Whole words only; Has looks at the watermark first.
+    // Erase whole words only; Has checks the watermark first.
     epoch->second.erase(epoch->second.begin(),
                         epoch->second.lower_bound((position.seq + 1) / kWordBits));
     if (epoch->second.empty()) bits.erase(epoch);

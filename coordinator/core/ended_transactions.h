@@ -1,6 +1,6 @@
-// What is left of committed transactions once they have ended, of one incarnation of the group
-// (docs/internals/protocols.md 4.3 and 11): one bit each, and the attempts that won where it was
-// not the first, until retention lets the watermark pass them. Plain values: a snapshot keeps them.
+// The retained outcomes of the committed and ended transactions of one group incarnation
+// (docs/internals/protocols.md 4.3 and 11): one bit each, and every winning attempt that was not
+// the first. They are kept until the watermark passes them. Plain values, stored in snapshots.
 #pragma once
 
 #include <compare>
@@ -22,7 +22,7 @@ struct Position {
 inline Position PositionOf(const Gtrid& gtrid) { return {gtrid.epoch, gtrid.seq}; }
 
 struct EndedTransactions {
-  std::optional<Position> watermark;  // Everything up to and including may be forgotten.
+  std::optional<Position> watermark;  // Outcomes at or below it may be forgotten.
   std::map<uint64_t, std::map<uint64_t, uint64_t>> bits;  // epoch -> seq/64 -> bits.
   // Branch -> the attempt that won, if not 1; 0: none.
   std::map<Position, std::map<uint32_t, uint32_t>> attempts;
@@ -31,24 +31,24 @@ struct EndedTransactions {
 
   bool operator==(const EndedTransactions&) const = default;
 
-  // At or below the watermark: nobody can tell any more.
+  // Whether it is at or below the watermark, so that its outcome is no longer known.
   bool Forgot(Position position) const { return watermark && position <= *watermark; }
   // It committed and ended, and is not forgotten.
   bool Has(Position position) const;
   // The attempt of this branch that an ended transaction committed; 0: none.
   uint32_t WinnerOf(Position position, uint32_t branch) const;
-  // How many it has.
+  // The number of retained outcomes.
   uint64_t Count() const;
-  // The first tick by which a decision of this position, or of a newer one, had been applied.
-  // Nothing: none had at the last tick.
+  // The first tick by which a decision at this position or a later one had been applied. nullopt if
+  // there was none at the last tick.
   std::optional<uint64_t> DecidedBy(Position position) const;
 
   void NoteDecided(Position position);
-  // The transaction of this decision is over. What is forgotten already leaves nothing.
+  // Records that the transaction has ended. Does nothing at or below the watermark.
   void Add(const Decision& decision);
-  // `ticks` have been counted: moves the watermark to what was decided `retention` ticks ago.
+  // Advances the watermark to the newest position decided by tick `ticks - retention`.
   void Tick(uint64_t ticks, uint64_t retention);
-  // All that was decided is forgotten.
+  // Whether the watermark has passed every decision.
   bool Spent() const { return !newest || Forgot(*newest); }
 
  private:

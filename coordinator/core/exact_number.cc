@@ -5,7 +5,7 @@
 namespace assent::coordinator {
 namespace {
 
-// Both of the same length.
+// `a` and `b` have the same length.
 std::string Sum(const std::string& a, const std::string& b) {
   std::string sum(a.size() + 1, '0');
   int carry = 0;
@@ -18,7 +18,7 @@ std::string Sum(const std::string& a, const std::string& b) {
   return sum;
 }
 
-// The same; `a` is not the smaller one.
+// `a` and `b` have the same length, and a >= b.
 std::string Difference(const std::string& a, const std::string& b) {
   std::string difference(a.size(), '0');
   int borrow = 0;
@@ -69,7 +69,7 @@ void ExactNumber::Add(const ExactNumber& other) {
     negative_ = other.negative_;
   }
   scale_ = scale;
-  // No more digits than the number has, however many are added.
+  // Strip leading zeros, so that repeated additions don't lengthen the number.
   const size_t first = std::min(digits_.find_first_not_of('0'), digits_.size() - scale_);
   digits_.erase(0, first);
 }

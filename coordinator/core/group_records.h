@@ -11,8 +11,8 @@
 
 namespace assent::coordinator {
 
-// The cluster has further groups from here on, which the same nodes form. Only in the log of group
-// 0, so that all nodes begin them alike.
+// Adds groups to the cluster, formed by the same nodes. Logged only by group 0, so that all nodes
+// start them identically.
 struct MoreGroups {
   struct Member {
     uint64_t id = 0;
@@ -21,10 +21,10 @@ struct MoreGroups {
 
     bool operator==(const Member&) const = default;
   };
-  uint32_t count = 0;           // So many there are now, group 0 among them.
-  std::vector<Member> members;  // With which the new ones begin.
-  // They were restored together with group 0: their first member has them, or the restore was cut
-  // short.
+  uint32_t count = 0;           // The new total, including group 0.
+  std::vector<Member> members;  // The initial members of the new groups.
+  // The groups were restored together with group 0: either their first member has them, or the
+  // restore was interrupted.
   bool restored = false;
 
   bool operator==(const MoreGroups&) const = default;
@@ -36,7 +36,7 @@ struct OpenGroups {
   uint32_t count = 1;
 };
 
-// Each MoreGroups and OpenGroups makes the next one.
+// Each MoreGroups or OpenGroups record creates the next layout.
 struct GroupLayout {
   uint64_t number = 0;  // 0: the cluster has one group, and never had more.
   uint32_t count = 1;
@@ -45,16 +45,17 @@ struct GroupLayout {
   bool operator==(const GroupLayout&) const = default;
 };
 
-// From here on this group begins no transaction with a client key that `layout` gives to another.
+// From here on this group begins no transaction with an idempotency key that `layout` assigns to
+// another group.
 struct KeysMoved {
   GroupLayout layout;
-  // Such keys whose transactions were alive, and may still commit. Sorted.
+  // The moved keys whose transactions were live and may still commit. Sorted.
   std::vector<std::string> in_use{};
 
   bool operator==(const KeysMoved&) const = default;
 };
 
-// One time that group 0 has all groups hold their decisions back. Later ones are greater.
+// Identifies one commit barrier that group 0 requests of all groups. Later ids are greater.
 struct HoldId {
   uint64_t term = 0;  // Of group 0.
   uint64_t number = 0;
@@ -62,10 +63,10 @@ struct HoldId {
   auto operator<=>(const HoldId&) const = default;
 };
 
-// What the leader of this group tells that of another, whose node reads it in its copy of this log.
-// It changes no table, and may be read twice or, behind a snapshot, not at all.
+// A message from this group's leader to another group's, which reads it from its local replica of
+// this log. It changes no table. It may be read twice, or missed if a snapshot covers it.
 struct GroupNote {
-  // As assent.v1.GroupNote.Kind, which says what each means.
+  // See assent.v1.GroupNote.Kind for the meanings.
   enum class Kind : uint8_t {
     kWatch = 1,
     kOver = 2,

@@ -53,7 +53,7 @@ void HistoryWatch::Take(uint64_t link, history::Report report) {
     observer.fenced = false;
     observer.write_failed.reset();
   }
-  // Reads show this problem too, and so will show its end.
+  // Reads report this problem too, so they will also show when it is fixed.
   if (!observer.check.query.write && !report.table_problem.empty()) observer.write_failed.reset();
   observer.report = std::move(report);
   observer.waiting = false;

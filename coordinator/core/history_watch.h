@@ -62,7 +62,7 @@ class HistoryWatch {
   void Take(uint64_t link, history::Report report);
   // A one-phase transaction has committed.
   void NoteUnlisted() { unlisted_since_ = next_request_; }
-  // An operator accepts this server or, without one, no longer waits for that.
+  // An operator accepts this server. nullopt withdraws a pending acceptance.
   void Accept(std::optional<history::Report> server);
   // The result of the proposed record.
   void Applied() { proposes_at_ = {}; }

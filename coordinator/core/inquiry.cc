@@ -5,7 +5,7 @@
 namespace assent::coordinator {
 namespace {
 
-// Where the gtrid stands relative to the group that is asked.
+// How the gtrid relates to the group that receives the inquiry.
 enum class Origin { kForeign, kOtherIncarnation, kOurs };
 
 Origin OriginOf(const Gtrid& gtrid, const DecisionTable& table) {
@@ -26,7 +26,8 @@ bool CanAnswer(const NodeView& node) {
   return node.leader && (node.own_entry_applied || MutantOn(Mutant::kAnswersBeforeOwnEntry));
 }
 
-// Issued under a later leader: this one is over, and knows nothing of what that one decides.
+// The gtrid was issued by a later leader. This node is deposed, and does not know that leader's
+// decisions.
 bool IsOfLaterLeader(const Gtrid& gtrid, const NodeView& node) {
   return gtrid.epoch > node.term && !MutantOn(Mutant::kNewerEpochAnswered);
 }
@@ -56,10 +57,10 @@ AgentAnswer AnswerAgent(const Gid& gid, const NodeView& node, Live live,
   if (!CanAnswer(node)) return AgentAnswer::kRetry;
   switch (OriginOf(gtrid, table)) {
     case Origin::kForeign:
-      // Another group of this cluster is to be asked, and will be once its leader is known.
+      // Another group of this cluster must answer. The agent asks it once its leader is known.
       return IsOfFurtherGroup(gtrid, table) ? AgentAnswer::kRetry : AgentAnswer::kForeign;
     case Origin::kOtherIncarnation:
-      // A restored group knows what its backup knew. What came after is nobody's to guess.
+      // A restored group knows only the decisions in its backup. Later decisions are unknown.
       if (table.ListsCommit(gid)) return AgentAnswer::kCommit;
       return MutantOn(Mutant::kOldIncarnationPresumed) ? AgentAnswer::kAbort : AgentAnswer::kHazard;
     case Origin::kOurs:
@@ -68,7 +69,8 @@ AgentAnswer AnswerAgent(const Gid& gid, const NodeView& node, Live live,
   if (IsOfLaterLeader(gtrid, node)) return AgentAnswer::kRetry;
   switch (table.Look(gtrid)) {
     case DecisionTable::Word::kForgotten:
-      // Never ABORT: the database may have come back from a backup with a branch that committed.
+      // Never ABORT: the database may have been restored from a backup with a branch that
+      // committed.
       return MutantOn(Mutant::kForgottenIsAbort) ? AgentAnswer::kAbort : AgentAnswer::kHazard;
     case DecisionTable::Word::kUnfinished:
     case DecisionTable::Word::kEnded:
@@ -87,7 +89,7 @@ AgentAnswer AnswerAgent(const Gid& gid, const NodeView& node, Live live,
       return MutantOn(Mutant::kInquiryAbortsLive) ? AgentAnswer::kAbort : AgentAnswer::kPending;
     case Live::kVoid:
       return AgentAnswer::kAbort;
-    case Live::kLeftToApp:  // Not without a record.
+    case Live::kLeftToApp:  // Impossible without a record.
     case Live::kNone:
       break;
   }

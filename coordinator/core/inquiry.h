@@ -1,6 +1,6 @@
-// Answers to "what became of it?", for agents and for clients: the whole safety of "presumed" in
-// presumed abort. The rows of docs/internals/protocols.md section 4.3, first fitting line, are its
-// test table.
+// Answers the outcome inquiries of agents and clients. The safety of presumed abort rests on these
+// functions. Their test table is docs/internals/protocols.md section 4.3, where the first matching
+// row applies.
 #pragma once
 
 #include <cstdint>
@@ -11,22 +11,22 @@
 
 namespace assent::coordinator {
 
-// What the replica that is asked knows of itself.
+// The state of the replica that receives the inquiry.
 struct NodeView {
   bool leader = false;
   Term term = 0;
-  bool own_entry_applied = false;  // The no-op of its own term: every older decision is known here.
+  bool own_entry_applied = false;  // Its term's no-op is applied, so it has all older decisions.
   uint64_t next_seq = 0;           // The seq that Begin gives out next in this term.
   const OnePhaseEnds* unlogged = nullptr;  // Outcomes that are not in the table yet.
 };
 
-// What this leader's memory adds to the records, of a transaction or of one gid of it.
+// The state of a transaction, or of one of its gids, in this leader's memory.
 enum class Live {
   kNone,
   kActive,     // ACTIVE or PREPARING.
   kProposed,   // A commit record is in flight.
-  kVoid,       // Alive, but a newer attempt has replaced this gid: no record will ever list it.
-  kLeftToApp,  // Committed, and for finish_grace the application's to commit, not the agent's.
+  kVoid,       // Live, but a newer attempt has replaced this gid: no record will ever list it.
+  kLeftToApp,  // Committed; during finish_grace the application commits it, not the agent.
 };
 
 using link::AgentAnswer;

@@ -1,5 +1,5 @@
-// The joins of one transaction: units of work that called services do in it, each of which counts
-// whole or not at all (docs/internals/protocols.md 5.5). Pure.
+// The joins of one transaction: units of work of called services, each of which commits entirely or
+// not at all (docs/internals/protocols.md 5.5). Pure.
 #pragma once
 
 #include <cstddef>

@@ -1,4 +1,4 @@
-// Which group of coordinators a client key belongs to.
+// Maps idempotency keys to coordinator groups.
 #pragma once
 
 #include <cstdint>
@@ -7,13 +7,14 @@
 
 namespace assent::coordinator {
 
-// From 0 to groups - 1, and the same at every node and in every version: a key must be looked up
-// where it was used. With more groups a key stays where it was or belongs to a new one (Lamping,
-// Veach 2014, A Fast, Minimal Memory, Consistent Hash Algorithm).
+// Returns a group from 0 to groups - 1. The result must be the same on every node and in every
+// version, because a key must be looked up where it was used. When groups are added, a key either
+// stays or moves to a new group (Lamping, Veach 2014, A Fast, Minimal Memory, Consistent Hash
+// Algorithm).
 uint32_t HomeOf(std::string_view client_key, uint32_t groups);
 
-// Every group that it belongs to with some number of groups up to that, ascending: about one more
-// than the natural logarithm of `groups`.
+// Every group that owns the key for some group count up to `groups`, in ascending order. There are
+// about ln(groups) + 1.
 std::vector<uint32_t> HomesOf(std::string_view client_key, uint32_t groups);
 
 }  // namespace assent::coordinator

@@ -11,8 +11,8 @@ namespace {
 
 constexpr std::chrono::seconds kRetry{1};
 constexpr std::chrono::seconds kConfirmTimeout{2};
-// A new leader may not have heard of the last renewals at the one before, which can go on answering
-// until it notices that it leads no more.
+// A new leader may have missed the last renewals at its predecessor, which can keep answering until
+// it notices that it has lost leadership.
 constexpr std::chrono::milliseconds kTakeOver{500};
 
 LockOwner ClientOf(uint64_t client) { return {.client = client}; }
@@ -35,7 +35,7 @@ void LockQueues::Acquire(Call call, Wish wish, MonotonicTime until, MonotonicTim
   Queue& queue = queues_[name];
   const auto found =
       std::find_if(queue.waiters.begin(), queue.waiters.end(), [&](const InQueue& one) {
-        // Where all have given up, the lock is given back once it is granted.
+        // If all callers have given up, the lock is released as soon as it is granted.
         const bool abandoned = one.proposed && one.calls.empty();
         return one.waiter.wish.owner == owner && !abandoned;
       });
@@ -54,7 +54,7 @@ void LockQueues::Acquire(Call call, Wish wish, MonotonicTime until, MonotonicTim
 
 void LockQueues::Release(Call call, const std::string& name, const LockOwner& owner) {
   Queue& queue = queues_[name];
-  // Whoever releases it does not wait for it any more.
+  // A release also ends the owner's wait for the lock.
   for (InQueue& one : queue.waiters) {
     if (one.waiter.wish.owner != owner) continue;
     for (const Asked& asked : std::exchange(one.calls, {})) Say(asked, name, Result::kReleased);
@@ -95,17 +95,17 @@ void LockQueues::Cancel(Call call, const std::string& name) {
 uint64_t LockQueues::StateOf(const std::string& name) const {
   const NamedLocks::Holders* holders = locks_.Find(name);
   if (holders == nullptr) return 0;
-  // FNV-1a of the tokens, which are never given twice.
+  // FNV-1a of the tokens, which are never reused.
   uint64_t state = 0xCBF29CE484222325u;
   for (const NamedLocks::Holder& holder : *holders) state = (state ^ holder.token) * 0x100000001B3u;
-  // Few enough digits for JSON in every language.
+  // 53 bits, so that JSON parsers in every language read it exactly.
   return std::max<uint64_t>(state >> 11, 1);
 }
 
-// ---- The order ----------------------------------------------------------------------------------
+// ---- Grant order --------------------------------------------------------------------------------
 
-// Only what is applied is true. So there is one record about a name on its way at a time, which
-// says who leaves and who comes next.
+// Only applied records count. Each lock therefore has at most one record in flight, which contains
+// its releases and its next grants.
 void LockQueues::Go(const std::string& name, Queue* queue) {
   if (queue->busy) return;
   const NamedLocks::Holders* held = locks_.Find(name);
@@ -135,8 +135,8 @@ void LockQueues::Go(const std::string& name, Queue* queue) {
       if (!open) continue;
       after.push_back({.owner = wish.owner, .shared = wish.shared});
     }
-    // Also whoever holds it, wherever it stands: a repeated call hears what the log says, and not
-    // what this node believes.
+    // A grant is also proposed for a current holder, wherever it is in the queue, so that a
+    // repeated call is answered from the log and not from this node's possibly stale view.
     one.proposed = queue->busy = true;
     changes_.push_back({.kind = LockChange::Kind::kGrant,
                         .name = name,
@@ -155,7 +155,7 @@ void LockQueues::Applied(const std::vector<LockChange>& own, const std::vector<s
     }
     const auto found = queues_.find(change.name);
     if (found != queues_.end()) found->second.busy = false;
-    // Whoever holds something has a lease, whatever became of the call.
+    // Every client that holds a lock has a lease, regardless of what happened to its call.
     const bool holds = change.owner.client != 0 && !leases_.contains(change.owner.client) &&
                        !IsEnding(change.owner) &&
                        locks_.FindHolder(change.name, change.owner) != nullptr;
@@ -163,7 +163,7 @@ void LockQueues::Applied(const std::vector<LockChange>& own, const std::vector<s
   }
   for (const std::string& name : names) {
     const auto found = queues_.find(name);
-    // What is on its way to the log will say more.
+    // If a record is in flight, the queue is settled when that record is applied.
     if (found == queues_.end() || found->second.busy) continue;
     Settle(name, &found->second, now);
     Go(name, &found->second);
@@ -180,19 +180,19 @@ void LockQueues::Settle(const std::string& name, Queue* queue, MonotonicTime now
     const LockOwner& owner = it->waiter.wish.owner;
     const NamedLocks::Holder* holder = locks_.FindHolder(name, owner);
     if (holder == nullptr || IsEnding(owner)) {
-      // Those whose time was up while the log had their grant have to hear that now.
+      // Calls that timed out while their grant was in flight must be answered now.
       RearmTimeouts(*it);
       it = it->calls.empty() ? queue->waiters.erase(it) : std::next(it);
       continue;
     }
     if (owner.client != 0) KeepAfterGrant(owner.client, it->calls, now);
-    // Whoever asked for it has given up meanwhile.
+    // All its callers have given up in the meantime.
     if (it->calls.empty() && !it->held) queue->leavers.push_back({.owner = owner, .calls = {}});
     for (const Asked& asked : it->calls) Say(asked, name, Result::kHeld, holder->token);
     it = queue->waiters.erase(it);
   }
   std::erase_if(queue->leavers, [&](Leaver& leaver) {
-    // The same record may have given it to the owner's next call.
+    // The same record may have granted the lock again to the owner's next call.
     const bool left = leaver.proposed || locks_.FindHolder(name, leaver.owner) == nullptr;
     for (const Call call : left ? leaver.calls : std::vector<Call>()) {
       answers_.push_back({call, Result::kReleased});
@@ -280,8 +280,8 @@ void LockQueues::GiveUp(const std::string& name, Call call) {
   Queue& queue = found->second;
   for (InQueue& one : queue.waiters) {
     if (std::ranges::find(one.calls, call, &Asked::call) == one.calls.end()) continue;
-    if (one.proposed) return;  // Its grant is on its way to the log, whose answer comes soon.
-    // Waiting for the log is not waiting for the lock.
+    if (one.proposed) return;  // Its grant is in flight, and the log will answer soon.
+    // A call must not time out merely because it waits for the log.
     if (queue.busy && !IsBlocked(queue, one)) {
       one.overdue = true;
       return;
@@ -300,7 +300,7 @@ void LockQueues::Remove(const std::string& name, Queue* queue, Call call, Result
   std::erase_if(queue->waiters,
                 [](const InQueue& one) { return one.calls.empty() && !one.proposed; });
   std::erase_if(queue->watchers, [&](const Watcher& watcher) { return answer(watcher.asked); });
-  // Others may have waited behind it alone.
+  // This call may have been all that blocked later waiters.
   Go(name, queue);
   EraseIfIdle(name);
 }
@@ -332,7 +332,7 @@ void LockQueues::HasEnded(const LockOwner& owner) {
   if (found != ending_.end() && --found->second == 0) ending_.erase(found);
 }
 
-// A waiter may have frozen since its call, and must not cost the next one a whole lease.
+// A waiter may have frozen since its call, and must not delay the next one by a whole lease.
 void LockQueues::KeepAfterGrant(uint64_t client, const std::vector<Asked>& calls,
                                 MonotonicTime now) {
   MonotonicTime until = now + std::min<Duration>(lease_, kConfirmTimeout);
@@ -382,7 +382,7 @@ void LockQueues::TransactionOver(const Gtrid& gtrid, bool committed) {
     }
   }
   if (committed && !MutantOn(Mutant::kLockEndsAtDecision)) return;
-  // A grant may still be on its way: this goes behind it.
+  // A grant may still be in flight. This release follows it in the log.
   if (!asked.empty() || locks_.CountOf(owner) > 0) {
     changes_.push_back({.kind = LockChange::Kind::kLeaseEnded, .owner = owner});
   }

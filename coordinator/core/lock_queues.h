@@ -1,6 +1,6 @@
-// Who waits for named locks, who gets them next, and whose lease has ended. Of the leader, in its
-// memory: what it decides is only true once it is on record (named_locks.h). Clocks decide when to
-// end a lease and never who holds a lock.
+// The wait queues and leases of named locks, in the leader's memory. A grant, release or expiry
+// takes effect only once it is logged (named_locks.h). Clocks determine when a lease expires, never
+// which owner holds a lock.
 #pragma once
 
 #include <cstddef>
@@ -19,21 +19,21 @@
 
 namespace assent::coordinator {
 
-// Pure, and not thread-safe. What is to be done gathers in TakeChanges and TakeAnswers.
+// Pure, and not thread-safe. Output accumulates until TakeChanges and TakeAnswers are called.
 class LockQueues {
  public:
-  // Of somebody who waits for an answer; never used twice.
+  // Identifies a call that awaits an answer. Never reused.
   using Call = uint64_t;
 
   enum class Result : uint8_t {
-    kHeld,      // `token` is the lock's.
-    kReleased,  // The owner does not hold it, or no more.
+    kHeld,      // `token` is the fencing token.
+    kReleased,  // The owner does not hold the lock, or no longer does.
     kTimeUp,
-    kChanged,   // What Watch waited for.
-    kOver,      // The transaction takes no locks any more.
-    kShared,    // The owner has it, or waits for it, as one of several, and wants it alone.
-    kRefused,   // The log did not take the record: nothing was done.
-    kLeadLost,  // Only the next leader can tell.
+    kChanged,   // The state that Watch observes has changed.
+    kOver,      // The transaction can no longer acquire locks.
+    kShared,    // The owner holds or awaits the lock in shared mode, and requests it exclusively.
+    kRefused,   // The log refused the record: nothing changed.
+    kLeadLost,  // Only the next leader knows the result.
     kCancelled,
   };
   struct Answer {
@@ -54,9 +54,10 @@ class LockQueues {
   struct Waiter {
     Wish wish;
     MonotonicTime since{};
-    Call number = 0;  // Of the first call, which tells this waiting from every other.
+    Call number = 0;  // The first call, which uniquely identifies this wait.
   };
-  // Of what Waits tells, the rest lasts until a time-out: many may hold what many wait for.
+  // Bounds the result of Waits, which can grow as holders times waiters. Omitted waits are left to
+  // timeouts.
   static constexpr size_t kWaitsMax = 5'000;
 
   // One transaction waits for another.
@@ -71,32 +72,31 @@ class LockQueues {
   LockQueues(const NamedLocks& locks, Duration lease) : locks_(locks), lease_(lease) {}
 
   // ---- Calls ----
-  // Waits in the order of calls, until then. A repeated wish joins the first.
+  // Waits in arrival order, at most until `until`. A repeated request joins the first.
   void Acquire(Call call, Wish wish, MonotonicTime until, MonotonicTime now);
   void Release(Call call, const std::string& name, const LockOwner& owner);
-  // False: the client has no lease, and holds nothing.
+  // Returns false if the client has no lease, and so holds no lock.
   bool Renew(uint64_t client, MonotonicTime now);
-  // Waits until StateOf(name) is not `seen` any more.
+  // Waits until StateOf(name) differs from `seen`.
   void Watch(Call call, const std::string& name, uint64_t seen, MonotonicTime until);
   // Ends a waiting Acquire or Watch. A grant in flight is released once it is applied, unless
   // another call waits for it or the owner held the lock before.
   void Cancel(Call call, const std::string& name);
-  // A number for who holds it now; 0: nobody.
+  // A fingerprint of the lock's current holders; 0 if it is free.
   uint64_t StateOf(const std::string& name) const;
 
-  // ---- What happens ----
-  // A record took effect, with which the holders of these names have changed. `own`: what of it was
-  // proposed here.
+  // ---- Events ----
+  // An applied record changed the holders of `names`. `own`: its changes that this node proposed.
   void Applied(const std::vector<LockChange>& own, const std::vector<std::string>& names,
                MonotonicTime now);
-  // The log did not take these changes.
+  // The log refused these changes.
   void Refused(const std::vector<LockChange>& changes, MonotonicTime now);
-  // It is aborted, or `committed`: then END releases what it holds.
+  // The transaction was aborted or `committed`. After a commit, END releases its locks.
   void TransactionOver(const Gtrid& gtrid, bool committed);
   void TimePassed(MonotonicTime now);
-  // When to call it next.
+  // When to call TimePassed next.
   std::optional<MonotonicTime> Next() const;
-  // This node begins to lead. `is_over`: whether the transaction can't commit any more.
+  // This node became the leader. `is_over`: whether the transaction can no longer commit.
   void LeadTaken(MonotonicTime now, const std::function<bool(const Gtrid&)>& is_over);
   void LeadLost();
 
@@ -105,10 +105,10 @@ class LockQueues {
 
   // ---- Views ----
   std::vector<Waiter> WaitersOf(const std::string& name) const;
-  // How many hold it or wait for it.
+  // The number of holders and waiters.
   size_t LoadOf(const std::string& name) const;
   std::vector<Wait> Waits() const;
-  // A transaction that is not over has asked for one.
+  // Whether a live transaction has requested a lock.
   bool AnyOfTransactions() const { return !asked_by_.empty(); }
   size_t waiting() const { return due_.size(); }
 
@@ -121,7 +121,7 @@ class LockQueues {
   };
   struct InQueue {
     Waiter waiter;
-    std::vector<Asked> calls;  // Empty: all have given up, and the grant is on its way to the log.
+    std::vector<Asked> calls;  // Empty: all callers have given up while the grant is in flight.
     bool proposed = false;
     bool held = false;     // The owner already held the lock when the grant was proposed.
     bool overdue = false;  // A call's timeout is deferred until the record in flight is applied.
@@ -139,7 +139,7 @@ class LockQueues {
     std::deque<InQueue> waiters;
     std::vector<Leaver> leavers;
     std::vector<Watcher> watchers;
-    bool busy = false;  // Changes of it are on their way to the log.
+    bool busy = false;  // A record for this lock is in flight.
   };
 
   void Go(const std::string& name, Queue* queue);
@@ -152,7 +152,7 @@ class LockQueues {
   void EraseIfIdle(const std::string& name);
   void KeepAfterGrant(uint64_t client, const std::vector<Asked>& calls, MonotonicTime now);
   void Keep(uint64_t client, MonotonicTime until);
-  // What it holds is its own only until the record that takes it away, which is on its way.
+  // Whether a record that releases all of the owner's locks is in flight.
   bool IsEnding(const LockOwner& owner) const { return ending_.contains(owner.client); }
   void HasEnded(const LockOwner& owner);
   void Say(const Asked& asked, const std::string& name, Result result, uint64_t token = 0);
@@ -160,13 +160,13 @@ class LockQueues {
   const NamedLocks& locks_;
   const Duration lease_;
   std::unordered_map<std::string, Queue> queues_;
-  std::set<std::pair<std::pair<MonotonicTime, Call>, std::string>> due_;  // Calls that wait.
-  std::unordered_map<uint64_t, MonotonicTime> leases_;                    // Of clients, until when.
+  std::set<std::pair<std::pair<MonotonicTime, Call>, std::string>> due_;  // Waiting calls.
+  std::unordered_map<uint64_t, MonotonicTime> leases_;                    // Lease expiry by client.
   std::set<std::pair<MonotonicTime, uint64_t>> lease_ends_;
-  std::unordered_map<uint64_t, int> ending_;  // Clients, and how many such records there are.
-  std::unordered_map<Gtrid, std::set<std::string>> asked_by_;  // Transactions, and for what.
-  std::set<Gtrid> to_end_;              // Over, and the log has refused to release what they hold.
-  std::optional<MonotonicTime> retry_;  // What was refused is proposed again then.
+  std::unordered_map<uint64_t, int> ending_;  // Lease expiry records in flight, by client.
+  std::unordered_map<Gtrid, std::set<std::string>> asked_by_;  // Requested locks by transaction.
+  std::set<Gtrid> to_end_;  // Transactions that are over, and whose release the log refused.
+  std::optional<MonotonicTime> retry_;  // When to propose refused changes again.
   std::set<std::string> retry_names_;
   std::vector<LockChange> changes_;
   std::vector<Answer> answers_;

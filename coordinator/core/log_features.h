@@ -42,7 +42,7 @@ constexpr uint32_t MinimumRecordSet(LogFeature feature) {
   return 6;
 }
 
-// The record that every member reads this set.
+// Records that every member can read this set.
 struct RecordSetRaised {
   uint32_t record_set = 0;
 };

@@ -25,7 +25,7 @@ struct Maintenance {
   bool operator==(const Maintenance&) const = default;
 
   std::map<uint64_t, uint64_t> drains;  // keep_ms by incarnation.
-  uint64_t last_backup_ms = 0;          // 0: none is on record.
+  uint64_t last_backup_ms = 0;          // 0: no backup is logged.
 };
 
 }  // namespace assent::coordinator

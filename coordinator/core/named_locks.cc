@@ -7,8 +7,8 @@
 namespace assent::coordinator {
 namespace {
 
-// More than a group can grant between a backup and its loss; there is room for thousands of such
-// steps below 2^53, up to where every language counts exactly.
+// More tokens than a group can grant between a backup and its loss. Thousands of such steps fit
+// below 2^53, up to which every language represents integers exactly.
 constexpr uint64_t kTokensOfBackup = uint64_t{1} << 32;
 
 bool IsSame(const LockOwner& a, const LockOwner& b) {
@@ -36,7 +36,7 @@ void NamedLocks::Apply(const LockChange& change) {
 }
 
 void NamedLocks::Grant(const LockChange& change) {
-  // Also where nothing changes: whoever proposed it waits for the answer.
+  // Even if nothing changes, because the proposer waits for the answer.
   changed_.push_back(change.name);
   if (FindHolder(change.name, change.owner) != nullptr) return;
   const auto found = all_.find(change.name);

@@ -1,6 +1,6 @@
-// Who holds which lock, as the group's log says (docs/internals/protocols.md, "Named locks"). A
-// part of the decision table: the same on every replica. No clock: a lease ends when a record says
-// so.
+// The holders of named locks according to the group's log (docs/internals/protocols.md, "Named
+// locks"). Part of the decision table, so identical on every replica. It reads no clock: only a
+// record ends a lease.
 #pragma once
 
 #include <compare>
@@ -18,9 +18,9 @@ namespace assent::coordinator {
 
 // One acquisition of a client, or a transaction.
 struct LockOwner {
-  uint64_t client = 0;     // The random number that a client has given itself. 0: a transaction.
-  uint64_t number = 0;     // Of the client's acquisition.
-  Gtrid transaction = {};  // Unless it is a client.
+  uint64_t client = 0;     // A random id chosen by the client. 0: the owner is a transaction.
+  uint64_t number = 0;     // Identifies the client's acquisition.
+  Gtrid transaction = {};  // Set only if `client` is 0.
 
   auto operator<=>(const LockOwner&) const = default;
 };
@@ -29,14 +29,14 @@ struct LockChange {
   enum class Kind : uint8_t {
     kGrant,
     kRelease,
-    kLeaseEnded,  // Takes all locks of the client, whatever their number, or of the transaction.
+    kLeaseEnded,  // Releases all locks of the client (of any acquisition) or of the transaction.
   };
 
   Kind kind = Kind::kGrant;
   std::string name = {};  // Unless kLeaseEnded.
   LockOwner owner = {};
   bool shared = false;
-  std::string label = {};  // Who holds it, for people.
+  std::string label = {};  // Describes the holder to operators.
 
   bool operator==(const LockChange&) const = default;
 };
@@ -45,39 +45,38 @@ class NamedLocks {
  public:
   struct Holder {
     LockOwner owner;
-    uint64_t token =
-        0;  // Higher than that of every lock that was granted before, whatever its name.
+    uint64_t token = 0;  // Higher than every earlier token, for any lock name.
     bool shared = false;
     std::string label;
 
     bool operator==(const Holder&) const = default;
   };
-  using Holders = std::vector<Holder>;  // One, or several that share it, in the order of tokens.
+  using Holders = std::vector<Holder>;  // One holder, or several shared ones in token order.
 
   NamedLocks() = default;
   // For a snapshot.
   NamedLocks(std::map<std::string, Holders> all, uint64_t last_token);
 
-  // A grant that comes too late or twice, or that another holder forbids, changes nothing.
+  // A late, duplicate or conflicting grant changes nothing.
   void Apply(const LockChange& change);
 
   const std::map<std::string, Holders>& all() const { return all_; }
-  // Null: nobody holds it.
+  // Null if the lock is free.
   const Holders* Find(const std::string& name) const;
   // Null: `owner` does not hold it.
   const Holder* FindHolder(const std::string& name, const LockOwner& owner) const;
-  // Every client and every transaction that holds one.
+  // Every client and every transaction that holds a lock.
   std::vector<LockOwner> Owners() const;
-  // How many a client (of whatever number) or a transaction holds.
+  // The number of locks that a client (over all its acquisitions) or a transaction holds.
   size_t CountOf(const LockOwner& owner) const;
   uint64_t last_token() const { return last_token_; }
 
-  // Names whose holders have changed since the last call. Whoever applies records takes them, so
-  // that they don't gather.
+  // The names whose holders have changed since the last call. The code that applies records must
+  // call this, or the names accumulate.
   std::vector<std::string> TakeChanged() { return std::exchange(changed_, {}); }
 
-  // For a group that goes on from a backup: nobody can tell what was granted since. Clients lose
-  // their locks, and new tokens are higher than all that may have been given out.
+  // For a group restored from a backup. Grants after the backup are unknown, so clients lose their
+  // locks, and new tokens are higher than any that may have been issued.
   void GoOnFromBackup();
 
   static bool MayShare(const Holders& holders, bool shared) {
@@ -95,7 +94,7 @@ class NamedLocks {
 
   std::map<std::string, Holders> all_;
   uint64_t last_token_ = 0;
-  std::set<std::pair<LockOwner, std::string>> by_owner_;  // What all_ says, the other way around.
+  std::set<std::pair<LockOwner, std::string>> by_owner_;  // The reverse index of all_.
   std::vector<std::string> changed_;
 };
 

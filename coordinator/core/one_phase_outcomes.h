@@ -23,7 +23,7 @@ struct OnePhaseEnds {
   bool operator==(const OnePhaseEnds&) const = default;
 
   Outcome Of(Position position) const;
-  // These two never change a known outcome.
+  // Set and Merge never change a known outcome.
   void Set(Position position, bool committed);
   void Merge(const OnePhaseEnds& other);
   void Remove(const OnePhaseEnds& other);

@@ -75,7 +75,7 @@ bool PhaseTwo::IsLeftToApp(const Gid& gid) const {
   return branch != nullptr && branch->phase == BranchPhase::kPending && branch->left_to_app;
 }
 
-// A later leader has no report, but knows the hazard that it caused.
+// A later leader lacks the application's report, but knows the hazard that the report caused.
 bool PhaseTwo::IsMissing(const Gid& gid) const {
   const Branch* branch = Find(gid);
   return branch != nullptr && (branch->missing || branch->phase == BranchPhase::kHeuristic);
@@ -83,7 +83,7 @@ bool PhaseTwo::IsMissing(const Gid& gid) const {
 
 // Model: TellCommit.
 SendFinish PhaseTwo::Tell(const Branch& branch) const {
-  // With evidence of a yes an agent that finds no branch would call an abort a hazard.
+  // Given the evidence of a YES, an agent that finds no branch would report an abort as a hazard.
   return {GidOf(branch), commit_, commit_ ? branch.decided.evidence : "", branch.app_held,
           branch.missing};
 }
@@ -132,8 +132,7 @@ std::vector<PhaseTwoAction> PhaseTwo::On(const BranchEnded& event) {
       }
       break;
     case BranchPhase::kHeuristicUnlogged:
-      // The agent repeats itself until the report is on record; the first proposal may have been
-      // refused.
+      // The agent repeats its report until it is logged; the first proposal may have been refused.
       actions.push_back(ProposeHeuristic{event.gid, branch->end, branch->detail});
       break;
     case BranchPhase::kHeuristic:
@@ -153,7 +152,7 @@ std::vector<PhaseTwoAction> PhaseTwo::On(const BranchEnded& event) {
 
 std::vector<PhaseTwoAction> PhaseTwo::On(const ApplicationReported& event) {
   const Branch* branch = Find(event.gid);
-  // What an agent has reported stands: it has looked.
+  // An agent's report takes precedence, because the agent has checked the database.
   if (branch == nullptr || branch->phase != BranchPhase::kPending) return {};
   if (!EndedByApp(*branch) && !MutantOn(Mutant::kAnyReportCounts)) return {};
   return On(BranchEnded{event.gid, BranchEnd::kCommitted, "committed by the application"});
@@ -221,8 +220,8 @@ void PhaseTwo::FinishIfNothingPending(std::vector<PhaseTwoAction>& actions) {
   }
   finished_ = true;
   actions.push_back(Applied{.applied = !heuristic});
-  // With a heuristic outcome END waits until an operator forgets it. Against an abort that stands
-  // in a record of its own.
+  // After a commit with a heuristic outcome, END waits until an operator forgets that outcome.
+  // After an abort it need not wait, because the heuristic outcome is stored separately.
   if (!heuristic || !commit_) actions.push_back(ProposeEnd{});
 }
 

@@ -1,12 +1,12 @@
-// Phase two: COMMIT to every listed branch until each is done, then END
-// (docs/internals/protocols.md sections 4.1 and 10). Begins from a decision, at the leader that
-// brought it about or at any later one: it needs nothing else. An aborted three-phase commit is
-// ended in the same way, with ABORT (section 7): until then its voters must keep what they know.
+// Phase two: sends COMMIT to every listed branch until each is done, then proposes END
+// (docs/internals/protocols.md sections 4.1 and 10). It needs only the decision, so it can start on
+// the leader that decided or on any later one. An aborted three-phase commit is finished in the
+// same way, with ABORT (section 7); its voters must keep their state until then.
 //
-// The leader that proposed it also knows the app-held branches. One that the application ends by
-// itself (Finisher::kApp) is left to it at first (section 5): its agent is told only when
-// finish_grace has passed without a report. A later leader tells every agent at once; what a
-// finisher must know of the application's session stands in the evidence.
+// The leader that proposed the decision also knows which branches are app-held. A branch with
+// Finisher::kApp is first left to the application (section 5): its agent gets the decision only if
+// finish_grace passes without a report. A later leader sends it to every agent at once; the
+// evidence has all that a finisher must know about the application's session.
 #pragma once
 
 #include <cstdint>
@@ -20,14 +20,14 @@
 
 namespace assent::coordinator {
 
-// ---- What can happen --------------------------------------------------------------------------
+// ---- Events -------------------------------------------------------------------------------------
 
 // This node leads and has applied the decision; also after a restart.
 struct StartPhaseTwo {};
 // finish_grace has passed since the decision.
 struct GracePassed {};
-// Time to tell again whoever has not answered: `resource` has an agent (again), or the resend timer
-// of the driver fired (empty: all).
+// Resends the decision to branches that have not answered: an agent of `resource` has connected, or
+// the driver's resend timer fired (`resource` is empty: all resources).
 struct TellAgain {
   std::string resource;
 };
@@ -36,8 +36,8 @@ struct BranchEnded {
   BranchEnd end = BranchEnd::kCommitted;
   std::string detail;
 };
-// The application says that it has committed this branch by itself. Counts only for one that is its
-// own to end.
+// The application reports that it has committed this branch. Counts only if the application is the
+// branch's finisher.
 struct ApplicationReported {
   Gid gid;
 };
@@ -45,13 +45,13 @@ struct ApplicationReported {
 struct ApplicationMissed {
   Gid gid;
 };
-// Not done yet; for people.
+// The branch is not finished yet. `detail` is for operators.
 struct BranchWaits {
   Gid gid;
   std::string detail;
-  bool absent = false;  // No more orders: each would leave a WILL (protocols.md 10.2).
+  bool absent = false;  // Stops resends: each would leave a WILL (protocols.md 10.2).
 };
-// HEUR is on record: applied now, or found in the table after a restart.
+// HEUR is logged: just applied, or found in the table after a restart.
 struct HeuristicLogged {
   Gid gid;
   BranchEnd end = BranchEnd::kHazard;
@@ -61,7 +61,7 @@ using PhaseTwoEvent =
     std::variant<StartPhaseTwo, GracePassed, TellAgain, BranchEnded, ApplicationReported,
                  ApplicationMissed, BranchWaits, HeuristicLogged>;
 
-// ---- What must happen next --------------------------------------------------------------------
+// ---- Actions ------------------------------------------------------------------------------------
 
 struct SendFinish {
   Gid gid;
@@ -83,14 +83,14 @@ struct ProposeEnd {};
 struct Applied {
   bool applied = true;
 };
-// The report is on record: the agent may stop repeating it.
+// The report is logged, so the agent may stop repeating it.
 struct ForgetAtAgent {
   Gid gid;
 };
 using PhaseTwoAction = std::variant<SendFinish, AwaitApplication, ProposeHeuristic, ProposeEnd,
                                     Applied, ForgetAtAgent>;
 
-// ---- The core ---------------------------------------------------------------------------------
+// ---- State machine ------------------------------------------------------------------------------
 
 class PhaseTwo {
  public:
@@ -98,7 +98,7 @@ class PhaseTwo {
   struct Branch {
     DecidedBranch decided;
     std::optional<AppHeld> app_held;
-    bool left_to_app = false;  // Its agent is not told for now.
+    bool left_to_app = false;  // The decision is not sent to its agent yet.
     BranchPhase phase = BranchPhase::kPending;
     BranchEnd end = BranchEnd::kCommitted;
     std::string detail;
@@ -113,14 +113,14 @@ class PhaseTwo {
   explicit PhaseTwo(Decision decision, const std::map<uint32_t, AppHeld>& app_held = {},
                     bool commit = true);
 
-  // As TwoPhase::Step. A repeated BranchEnded is answered with ForgetAtAgent once it is on record.
+  // As TwoPhase::Step. A repeated BranchEnded is answered with ForgetAtAgent once it is logged.
   std::vector<PhaseTwoAction> Step(const PhaseTwoEvent& event);
 
   const Decision& decision() const { return decision_; }
   bool commits() const { return commit_; }
   const std::vector<Branch>& branches() const { return branches_; }
   bool AllDone() const;       // Every branch ended as decided.
-  bool HasHeuristic() const;  // At least one did not, or can't be accounted for.
+  bool HasHeuristic() const;  // At least one did not, or its outcome is unknown.
   std::vector<Gid> Pending() const;
   bool AwaitsAgents() const;       // A branch is pending and not left to the application.
   bool AwaitsApplication() const;  // A branch is pending and left to the application.

@@ -9,7 +9,7 @@
 namespace assent::coordinator {
 namespace {
 
-// For the ticks of old leaders, which name no retention. The restored node applies its own.
+// For the ticks of older leaders, which carry no retention. The restored node applies its own.
 constexpr TableLimits kKeepEverything{
     .outcome_retention_ticks = std::numeric_limits<uint32_t>::max(),
     .key_retention_ticks = std::numeric_limits<uint32_t>::max()};
@@ -51,7 +51,8 @@ uint64_t LastImpliedCommit(const DecisionTable::State& snapshot,
   return committed;
 }
 
-// Whether the record reports something that has happened, or only makes recovery more careful.
+// Whether the record is valid even if uncommitted: it reports an event that has happened, or only
+// makes recovery more conservative.
 bool HoldsUncommitted(const Record& record) {
   if (const auto* decision = std::get_if<Decision>(&record)) return DecidedByVoters(*decision);
   if (const auto* change = std::get_if<CatalogChange>(&record)) {

@@ -1,5 +1,6 @@
-// What one node's log proves without a quorum. Its last entries may never have been committed: a
-// deposed leader can hold the DECIDE-C of a transaction that its successor has aborted. Pure.
+// The state that one node's log proves without a quorum. The last entries may never have been
+// committed: a deposed leader can hold the DECIDE-C of a transaction that its successor has
+// aborted. Pure.
 #pragma once
 
 #include <cstdint>
@@ -21,8 +22,8 @@ struct ProvenState {
   std::vector<Decision> unconfirmed;  // In later entries, and not in `state`.
 };
 
-// Applies the committed records to the snapshot, and of the others those that hold whether or not
-// they were committed. `committed` is a lower bound, which the records themselves can raise.
+// Applies the committed records to the snapshot, and also the later records that are valid whether
+// or not they were committed. `committed` is a lower bound, which the records themselves can raise.
 ProvenState ProveState(DecisionTable::State snapshot, const std::vector<LoggedRecord>& records,
                        uint64_t committed);
 

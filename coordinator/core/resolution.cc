@@ -20,7 +20,7 @@ std::string WhyNothing(const KnownBranch& known) {
 
 constexpr char kDisagree[] = ": its databases would be permanently inconsistent";
 
-// Of a branch that its agent is ending the other way.
+// Plans a branch that its agent is finishing with the opposite outcome.
 Result<BranchPlan> Overrule(const KnownBranch& known, const Wish& wish,
                             const std::string& decision) {
   if (!wish.break_atomicity) return FailedPrecondition(decision + kDisagree);
@@ -34,7 +34,7 @@ bool Follows(const Wish& wish, const Advice& advice) {
   return advice.kind == (wish.commit ? Advice::Kind::kCommit : Advice::Kind::kRollBack);
 }
 
-// Of a prepared branch whose decision is unknown.
+// Plans a prepared branch whose decision is unknown.
 BranchPlan PlanByAdvice(const KnownBranch& known, const Wish& wish, const Advice& advice) {
   if (known.replaced) {
     return {.gid = known.gid, .act = Act::kRollBack, .why = "a later attempt has replaced it"};
@@ -51,7 +51,7 @@ BranchPlan PlanByAdvice(const KnownBranch& known, const Wish& wish, const Advice
                                                   : "not proven: the operator states the outcome"};
 }
 
-// The refusal of a wish that the evidence neither supports nor disproves.
+// The error for a request that the evidence neither supports nor disproves.
 Status NotProven(const Advice& advice) {
   const std::string remedy = "add --known-outcome --reason TEXT";
   if (advice.kind == Advice::Kind::kRollBack) {
@@ -71,7 +71,7 @@ Status NotProven(const Advice& advice) {
                             remedy);
 }
 
-// Of a prepared branch.
+// Plans a prepared branch.
 Result<BranchPlan> PlanBranch(const KnownBranch& known, const Wish& wish, const Advice& advice) {
   const std::string decided = "this matches the decision, which its agent applies automatically";
   switch (known.answer) {

@@ -1,4 +1,4 @@
-// How a person may end prepared branches that this group can't decide
+// Plans the manual resolution of prepared branches that this group can't decide
 // (docs/internals/protocols.md 10.1). Pure.
 #pragma once
 
@@ -23,15 +23,15 @@ struct BranchPlan {
   Gid gid;
   Act act = Act::kNothing;
   std::string why;
-  std::optional<BranchEnd> ended{};  // Before; kHazard: nothing tells how.
-  bool overrules = false;            // A decision that its agent is carrying out.
+  std::optional<BranchEnd> ended{};  // If it has already ended; kHazard: outcome unknown.
+  bool overrules = false;            // It overrules a decision that its agent is executing.
 };
 
 struct Wish {
   bool commit = false;  // Otherwise roll back.
-  // Also where another branch has ended the other way, or may do so, and against a decision.
+  // Proceed even against a decision, or if another branch has or may have the opposite outcome.
   bool break_atomicity = false;
-  // What an operator has ordered before; an agent may still be about to carry it out.
+  // An operator's earlier order, which an agent may still be about to execute.
   std::optional<bool> committed_before{};
   // The operator knows the outcome from the service or the data. It never overrides a proof.
   bool known_outcome = false;
@@ -39,12 +39,13 @@ struct Wish {
 
 struct ResolutionPlan {
   std::vector<BranchPlan> branches;
-  std::string breaks;  // What will be wrong for good; empty: nothing.
+  std::string breaks;  // The permanent inconsistency that the plan causes; empty if none.
 };
 
-// What to do where a person wants prepared branches ended. He decides only what this group can't,
-// and not against a decision, unless he breaks atomicity: FAILED_PRECONDITION says why. NOT_FOUND:
-// there is no branch. Where the decision is unknown, the wish must agree with `advice`.
+// Plans an operator's request to finish prepared branches. Unless the request sets break_atomicity,
+// it may decide only outcomes that this group can't, and may not contradict a decision;
+// FAILED_PRECONDITION gives the reason. Returns NOT_FOUND if there is no branch. If the decision is
+// unknown, the request must agree with `advice`.
 Result<ResolutionPlan> PlanResolution(const std::vector<KnownBranch>& branches, const Wish& wish,
                                       const Advice& advice = {});
 

@@ -25,8 +25,8 @@ struct Generation {
   std::string identity{};
   std::string server{};
   std::string run{};
-  Position since{};     // Transactions from this one on began in this generation,
-  Position unbroken{};  // and from this one on, have seen no change of server except restarts.
+  Position since{};     // Transactions from this one on began in this generation.
+  Position unbroken{};  // Transactions from this one on saw no server change except restarts.
   bool positions_count = false;  // Its marks show that it has followed its predecessor.
   bool operator==(const Generation&) const = default;
 };
@@ -54,7 +54,7 @@ struct ResourceHistory {
   LoggedMark mark;
   LoggedMark previous;
   uint64_t stored = 0;     // The number of the last stored mark.
-  uint64_t unlisted = 0;   // That of the last one that covers commits which `branches` omits.
+  uint64_t unlisted = 0;   // The last mark that covers commits omitted from `branches`.
   uint64_t fence = 0;      // A server without this mark needs an operator.
   std::string rival;       // The server against which the fence was raised.
   uint64_t branches = 0;   // Committed so far. They are numbered from 1.
@@ -120,7 +120,7 @@ struct Histories {
   const ResourceHistory* Find(const std::string& resource) const;
   const Loss* FindLoss(const std::string& resource) const;
   void Add(const Decision& decision);
-  // The end of this branch is reported already, so no later check must report it again.
+  // This branch's outcome is already reported, so later checks must not report it again.
   void NoteHeuristic(const Gid& gid);
   // Returns false if the record is outdated.
   bool Apply(const HistoryChange& change);

@@ -23,7 +23,7 @@ Result<DecisionTable::State> RestoredState(DecisionTable::State backup, uint64_t
     backup.older.emplace(before, std::move(ended));
   }
   if (MutantOn(Mutant::kRestoreDropsUnfinished)) backup.unfinished.clear();
-  // The voters may have gone on since: the group knows nothing of their outcome any more.
+  // The voters may have progressed since the backup, so the group does not know their outcome.
   backup.begun.clear();
   backup.one_phase = {};  // Its positions are those of the old incarnation.
   backup.locks.GoOnFromBackup();
@@ -33,12 +33,12 @@ Result<DecisionTable::State> RestoredState(DecisionTable::State backup, uint64_t
   backup.catalog.shrunk = false;
   backup.group->record_set = kRecordSet;
   backup.maintenance = {};
-  // The databases have moved on since the backup. Findings of lost commits remain.
+  // The databases have changed since the backup. Findings of lost commits remain.
   backup.histories.of.clear();
   for (auto& [name, resource] : backup.catalog.resources) resource.pinned = false;
-  // The backups of the groups are not of one moment: each takes the layout of group 0 anew.
+  // The groups' backups are not simultaneous, so each group adopts the layout of group 0 again.
   backup.moved = {};
-  // All of them go on from backups, or none does.
+  // Either all groups are restored from backups, or none is.
   if (!backup.more_groups.empty()) {
     backup.more_groups = {
         {.count = backup.more_groups.back().count, .members = {}, .restored = true}};

@@ -1,5 +1,5 @@
-// A group that begins anew from a backup of its state (docs/internals/protocols.md 1.1, 4.3
-// and 14.9). Pure.
+// Restores a group from a backup of its state (docs/internals/protocols.md 1.1, 4.3 and 14.9).
+// Pure.
 #pragma once
 
 #include <cstdint>
@@ -9,16 +9,15 @@
 
 namespace assent::coordinator {
 
-// The state that the restored group begins with: what `backup` has decided, heuristic outcomes and
-// client keys stay as they are, each under the incarnation that issued its gtrids; the group itself
-// is `incarnation` from here on, and has decided nothing yet. Several restores in a row add up.
+// The initial state of the restored group. The backup's decisions, heuristic outcomes and
+// idempotency keys are kept, each under the incarnation that issued its gtrid. The group gets the
+// new `incarnation`, which has no decisions yet. Successive restores accumulate.
 //
-// FAILED_PRECONDITION: the backup is of no group. INVALID_ARGUMENT: `incarnation` is 0, or is the
-// group's already.
+// Returns FAILED_PRECONDITION if the backup has no group, and INVALID_ARGUMENT if `incarnation` is
+// 0 or the group has already used it.
 Result<DecisionTable::State> RestoredState(DecisionTable::State backup, uint64_t incarnation);
 
-// The committed transactions that are on record in `state`, of all incarnations, unfinished ones
-// included.
+// The number of committed transactions in `state`, of all incarnations, including unfinished ones.
 uint64_t CountDecisions(const DecisionTable::State& state);
 
 }  // namespace assent::coordinator

@@ -1,5 +1,6 @@
 // Decides a parallel commit that a leader of an older version has left with a STAGE record
-// (docs/internals/protocols.md 5.7). That record and a YES from each branch have committed it.
+// (docs/internals/protocols.md 5.7). It is committed if, besides that record, every branch voted
+// YES.
 #pragma once
 
 #include <optional>

@@ -54,13 +54,13 @@ std::vector<Action> ThreePhase::On(const ProposalRefused&) {
   return Abort({.cause = AbortCause::kLogRefused});
 }
 
-// Before the voters are on record a later leader would take the transaction for aborted.
+// Until QBEGIN is logged, a later leader would presume the transaction aborted.
 // Model: PreCommit.
 std::vector<Action> ThreePhase::PreCommitIfReady() {
   if (!all_yes_ || !(on_record_ || MutantOn(Mutant::kQuorumEarlyPreCommit))) return {};
   set_phase(Phase::kProposed);
   proposer_.emplace(VotersOf(branches().size()), gtrid().epoch);
-  // The group has a vote for when an agent does not answer: its own costs a record.
+  // The group votes only if an agent does not answer, because its vote costs a log record.
   return Ask(proposer_->PreCommit(), /*group_too=*/false);
 }
 
@@ -76,7 +76,7 @@ std::vector<Action> ThreePhase::Ask(const std::vector<quorum::Proposer::Ask>& as
 
 std::vector<Action> ThreePhase::On(const VoterAnswered& event) {
   if (phase() != Phase::kProposed) return {};
-  // Each had voted yes here: it has been told to forget since, by a later leader.
+  // Every voter voted YES to this leader, so a later leader has since told this one to forget.
   if (!resumed_ && std::holds_alternative<quorum::Refused>(event.answer)) return {};
   return SettleIfDecided(Ask(proposer_->Take(event.voter, event.answer), /*group_too=*/true));
 }
@@ -87,8 +87,7 @@ std::vector<Action> ThreePhase::On(const AskAgain&) {
   return SettleIfDecided(Ask(idle ? proposer_->Elect() : proposer_->Again(), /*group_too=*/true));
 }
 
-// A leader that is over can't put it on record, and has perhaps asked voters who were told to
-// forget.
+// A deposed leader can't log the outcome, and may have asked voters that were told to forget.
 std::vector<Action> ThreePhase::On(const DecisionApplied& event) {
   if (phase() != Phase::kProposed || event.accepted) return {};
   return Abort({.cause = event.why_not});

@@ -1,6 +1,6 @@
-// Quorum three-phase commit (docs/internals/protocols.md section 7): once all have voted yes, the
-// voters are asked to accept the commit, and a majority of them is the decision. Whoever is left of
-// them can end the transaction without any coordinator.
+// Quorum three-phase commit (docs/internals/protocols.md section 7). Once all branches have voted
+// YES, the voters are asked to accept commit, and acceptance by a majority is the decision. A
+// surviving majority can finish the transaction without a coordinator.
 #pragma once
 
 #include <optional>
@@ -18,13 +18,14 @@ class ThreePhase final : public CommitProtocol {
  public:
   ThreePhase(Gtrid gtrid, std::string client_key)
       : CommitProtocol(Mode::kQuorum, std::move(gtrid), std::move(client_key)) {}
-  // What an earlier leader began and no record has ended: AskAgain makes it ask the voters. `term`:
-  // of this leader.
+  // Resumes a transaction that an earlier leader began, and that has no logged outcome. AskAgain
+  // makes it query the voters. `term` is this leader's.
   ThreePhase(const QuorumBegin& begun, Term term);
 
-  // Voters, the group among them if it is one.
+  // The number of voters, including the group if it is one.
   static size_t VotersOf(size_t branches) { return branches % 2 == 0 ? branches + 1 : branches; }
-  // How far a transaction has come with its voters. Null: they were not asked yet, or it has none.
+  // The transaction's proposer, which shows its progress. Null if the voters were not asked yet, or
+  // it has none.
   static const quorum::Proposer* ProposerOf(const CommitProtocol& core);
 
  private:
@@ -49,7 +50,7 @@ class ThreePhase final : public CommitProtocol {
   std::vector<Action> SettleIfDecided(std::vector<Action> actions);
 
   bool resumed_ = false;  // By a later leader.
-  bool begun_ = false;    // Its voters may be on record.
+  bool begun_ = false;    // QBEGIN may be logged.
   bool on_record_ = false;
   bool all_yes_ = false;
   std::optional<quorum::Proposer> proposer_;

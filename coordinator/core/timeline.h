@@ -17,12 +17,12 @@ struct Timeline {
   MonotonicTime proposed{};  // All votes are in; the decision was proposed.
   MonotonicTime decided{};
   MonotonicTime ended{};  // Nothing is left to wait for.
-  MonotonicTime came{};   // The call of Begin. Not set: it was begun ahead, or elsewhere.
+  MonotonicTime came{};   // When the Begin call arrived. Unset if it was begun ahead, or elsewhere.
 };
 
 struct BranchTimeline {
   MonotonicTime registered{};
-  MonotonicTime asked{};  // Not set: its vote came along with Commit.
+  MonotonicTime asked{};  // Unset if its vote arrived with Commit.
   MonotonicTime voted{};
   MonotonicTime ended{};
 };
@@ -42,12 +42,12 @@ inline void SetOnce(MonotonicTime& time, MonotonicTime now) {
 
 // How long each phase took.
 struct Phases {
-  Duration work{};     // From Begin until Commit came.
+  Duration work{};     // From Begin until Commit arrived.
   Duration prepare{};  // Until every vote was in.
   Duration decide{};   // Until the decision was durable and applied.
   Duration apply{};    // Until every branch had confirmed it.
 
-  // What the caller of Commit may have waited for.
+  // The time that the caller of Commit may have waited.
   Duration commit() const { return prepare + decide + apply; }
 };
 

@@ -18,7 +18,7 @@ void AppendHex(uint64_t value, int digits, std::string* out) {
   }
 }
 
-// Small letters only, as the specification has it.
+// Lowercase only, as the specification requires.
 std::optional<uint64_t> ReadHex(std::string_view digits) {
   uint64_t value = 0;
   for (const char c : digits) {
@@ -29,14 +29,14 @@ std::optional<uint64_t> ReadHex(std::string_view digits) {
   return value;
 }
 
-// The last step of splitmix64: each bit of the result depends on each of `x`.
+// The finalizer of splitmix64: each bit of the result depends on every bit of `x`.
 uint64_t Mixed(uint64_t x) {
   x = (x ^ (x >> 30)) * 0xBF58476D1CE4E5B9ull;
   x = (x ^ (x >> 27)) * 0x94D049BB133111EBull;
   return x ^ (x >> 31);
 }
 
-// Never 0, which is no id.
+// Never returns 0, which is not a valid id.
 uint64_t IdFrom(const Gtrid& gtrid, uint64_t kind) {
   uint64_t id = kind * 0x9E3779B97F4A7C15ull;
   for (const char c : gtrid.cluster) id = Mixed(id ^ static_cast<unsigned char>(c));

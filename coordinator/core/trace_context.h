@@ -1,5 +1,5 @@
-// Where a transaction stands among the traces of the services that use it: W3C Trace Context
-// (https://www.w3.org/TR/trace-context/), whose header traceparent names a trace and a span in it.
+// Relates a transaction to the traces of the services that use it, by W3C Trace Context
+// (https://www.w3.org/TR/trace-context/). The traceparent header names a trace and a span in it.
 #pragma once
 
 #include <cstdint>
@@ -27,33 +27,34 @@ struct TraceContext {
   bool operator==(const TraceContext&) const = default;
 };
 
-// As they are written there: 32 and 16 digits.
+// As in traceparent: 32 and 16 hexadecimal digits.
 std::string ToHex(const TraceId& trace);
 std::string ToHex(SpanId span);
 
-// Nothing for what the specification says to ignore. Of a later version it takes what it knows.
+// nullopt for values that the specification says to ignore. Of a later version, only the known
+// fields are parsed.
 std::optional<TraceContext> ParseTraceparent(std::string_view text);
 std::string TraceparentOf(const TraceContext& context);
 
 struct TransactionTrace {
-  // The transaction's own span; where none will be made, the caller's. Spans of its work belong
-  // below it.
+  // The transaction's own span, or the caller's if none is recorded. It is the parent of the spans
+  // of the transaction's work.
   TraceContext context;
   SpanId parent = 0;      // Of the transaction's span.
-  bool recorded = false;  // Spans will be made.
+  bool recorded = false;  // Spans are recorded.
 
   bool operator==(const TransactionTrace&) const = default;
 };
 
-// `caller`: what came with Begin. `on`: there is a collector for spans. The ids are made from the
-// gtrid, so that whoever knows it finds them again. Nothing: the transaction is in no trace.
+// `caller`: the context passed to Begin. `on`: a span collector is configured. The ids are derived
+// from the gtrid, so they can be computed from it again. nullopt if the transaction is in no trace.
 std::optional<TransactionTrace> TraceOf(const Gtrid& gtrid,
                                         const std::optional<TraceContext>& caller, bool on);
 
-// For a line of the log; empty: there is none.
+// For log lines; empty if there is no trace.
 std::string TraceIdOf(const std::optional<TransactionTrace>& trace);
 
-// The id of a span below `above`, one for each `number`.
+// The id of a child span of `above`, one for each `number`.
 SpanId SpanBelow(SpanId above, uint64_t number);
 
 }  // namespace assent::coordinator

@@ -1,6 +1,6 @@
 // Two-phase commit with presumed abort (docs/internals/protocols.md section 4.1; Mohan, Lindsay,
-// Obermarck 1986): once all have voted yes, one record in the log is the decision. What follows a
-// commit decision is phase_two.h.
+// Obermarck 1986). Once all branches have voted YES, one log record is the decision. phase_two.h
+// continues after a commit decision.
 #pragma once
 
 #include <string>
@@ -25,8 +25,8 @@ class TwoPhase : public CommitProtocol {
   std::vector<Action> On(const DecisionApplied& event);
   std::vector<Action> On(const ProposalRefused& event);
   std::vector<Action> On(const LaterTermApplied& event);
-  // ProposalInDoubt among them: the record may live on at another node and win, or be lost. Only
-  // what is applied later tells.
+  // Ignores other events, including ProposalInDoubt: the record may survive on another node and
+  // commit, or be lost. Only entries applied later reveal which.
   template <typename Other>
   std::vector<Action> On(const Other&) {
     return {};

@@ -32,7 +32,7 @@ std::string TextOf(const Value& value) {
 
 bool IsNull(const Value& value) { return std::holds_alternative<std::monostate>(value); }
 
-// Nothing: it is inexact, or no number.
+// nullopt if the value is inexact or not a number.
 std::optional<ExactNumber> ExactOf(const Value& value) {
   if (std::holds_alternative<double>(value)) return std::nullopt;
   return ExactNumber::Parse(TextOf(value));
@@ -47,7 +47,7 @@ std::optional<double> RealOf(const Value& value) {
   return real;
 }
 
-// False: one of them is no number.
+// Returns false if either is not a number.
 bool AddTo(Value* sum, const Value& value) {
   if (IsNull(value)) return true;
   if (!RealOf(value)) return false;
@@ -221,7 +221,7 @@ Result<SortedRows> SortCells(const std::vector<TypedCell>& cells, std::span<cons
   return sorted;
 }
 
-// ---- What bytes cannot decide -------------------------------------------------------------------
+// ---- Comparisons that byte order cannot decide --------------------------------------------------
 
 Status CheckByteOrder(const std::vector<TypedCell>& cells, const KeyedRow& a, const KeyedRow& b) {
   if (a.key.text == b.key.text) return Ok();

@@ -1,4 +1,4 @@
-// Words that the coordinator's pure cores share. Values only.
+// Value types shared by the coordinator's pure cores.
 #pragma once
 
 #include <cstdint>
@@ -18,7 +18,8 @@ using link::Term;
 using link::Ticket;
 using link::Vote;
 
-// What a client may be told. COMMITTED and ABORTED are never wrong and never change (I8).
+// The outcomes that a client can receive. COMMITTED and ABORTED are never wrong and never change
+// (I8).
 enum class Outcome { kCommitted = 1, kAborted = 2, kUnknown = 3, kExpired = 4 };
 
 // Why a transaction was aborted; the numbers are those of assent.v1.AbortCause.
@@ -47,13 +48,13 @@ struct AbortReason {
   bool operator==(const AbortReason&) const = default;
 };
 
-// What makes a branch app-held: the application's own session works on it and prepares it
-// (docs/internals/protocols.md section 5). The core looks at the finisher only; the rest it carries
-// to the agent, which need not remember anything of such a branch.
+// Describes an app-held branch, which the application's own session runs and prepares
+// (docs/internals/protocols.md section 5). The core reads only the finisher. It passes the rest to
+// the agent, which therefore need not remember such a branch.
 struct AppHeld {
-  std::string connection_id;  // As the database counts its sessions; may be empty.
+  std::string connection_id;  // The database's id of the session; may be empty.
   Finisher finisher = Finisher::kAgent;
-  MonotonicTime named{};     // The session had this id then, or before.
+  MonotonicTime named{};     // The session had this id no later than this.
   bool promoted = false;     // Its transaction began before the branch was registered.
   std::string local_name{};  // Of a promoted branch on MariaDB or MySQL.
   std::string join{};        // The id of the join that AddBranch named, if any.
@@ -62,11 +63,12 @@ struct AppHeld {
   bool operator==(const AppHeld&) const = default;
 };
 
-// A branch of a commit decision: exactly the gid that voted yes, and what its vote carried.
+// A branch of a commit decision: the exact gid that voted YES, and the data of its vote.
 struct DecidedBranch {
   Bqual bqual;
   std::string evidence;
-  // Of a three-phase commit: whose journal has the words of its vote. No other agent is told.
+  // Three-phase commit: the agent whose journal has this voter's records. No other agent receives
+  // the decision.
   std::string agent{};
   history::Stamp stamp{};
 
@@ -78,8 +80,8 @@ struct Decision {
   Gtrid gtrid;
   std::vector<DecidedBranch> branches;
   std::string client_key;  // Empty: none.
-  // Numbers of branches that voted read-only after an earlier attempt of theirs was voided: that
-  // one may be prepared somewhere, and no attempt of theirs is ever to be committed.
+  // The numbers of branches that voted read-only after an earlier attempt was voided. That attempt
+  // may still be prepared, and no attempt of these branches may ever be committed.
   std::vector<uint32_t> voided_readers{};
   std::string label{};  // Empty: none, or the group keeps none.
   uint64_t at_ms = 0;   // When it was proposed, since 1970; 0: not recorded.
@@ -90,10 +92,10 @@ struct Decision {
 // How a branch ended. The numbers are those of assent.v1.BranchState.
 enum class BranchEnd {
   kCommitted = 7,
-  kRolledBack = 8,         // As decided: of an aborted three-phase commit.
+  kRolledBack = 8,         // As decided, in an aborted three-phase commit.
   kHeuristicRollback = 9,  // Rolled back, although the decision was commit.
   kHeuristicCommit = 10,   // Committed, although the decision was abort.
-  kHazard = 11,            // Nobody can tell.
+  kHazard = 11,            // The outcome is unknown.
 };
 
 }  // namespace assent::coordinator
