@@ -53,7 +53,7 @@ class AbandonedSessions::Sample {
       oldest = std::min(oldest, one.first);
     }
     // A branch is registered before it begins or, if it is promoted, before it gets the tag. The
-    // agent hears of it within kPeriod.
+    // agent learns of it within kPeriod.
     bool MayOwn(MonotonicTime began, MonotonicTime seen) const {
       return ordinary <= began + kPeriod || promoted <= seen + kPeriod;
     }
@@ -65,7 +65,7 @@ class AbandonedSessions::Sample {
   std::map<std::string, const Watched*> suspects_;
   std::map<std::string, Oldest> open_;  // By session.
   std::set<std::string> open_names_;
-  Oldest unplaced_;  // Of those that are not on the session that they name, as behind a pooler.
+  Oldest unplaced_;  // Branches that are not on the session that they name, as behind a pooler.
 };
 
 AbandonedSessions::Watched* AbandonedSessions::Watch(MonotonicTime now, const Holder& holder) {

@@ -18,7 +18,7 @@ class AbandonedSessions {
  public:
   // The time that an application has to roll back by itself.
   static constexpr std::chrono::seconds kGrace{4};
-  // Between two samples of the database.
+  // The interval between samples of the database.
   static constexpr std::chrono::seconds kPeriod{2};
   // A session that may hold aborted work, without proof, is reported after this idle time.
   static constexpr std::chrono::seconds kIdleMax{10};
@@ -63,8 +63,8 @@ class AbandonedSessions {
  private:
   struct Watched {
     Holder holder;
-    MonotonicTime first;  // When the agent would have heard of it, had it been connected.
-    MonotonicTime last;   // The last news of it.
+    MonotonicTime first;  // When the agent would have learned of it, had it been connected.
+    MonotonicTime last;   // The time of the last update about it.
     bool aborted = false;
     bool sampled = false;  // The current sample looks for it.
   };
@@ -79,7 +79,7 @@ class AbandonedSessions {
   std::map<Gid, Watched> branches_;
   std::optional<Period> missed_;
   // When each transaction of the last sample was first seen, by session, transaction and tag. A
-  // local transaction gains the tag at its promotion, and the agent hears of that within kPeriod.
+  // local transaction gains the tag at its promotion, and the agent learns of that within kPeriod.
   std::map<std::tuple<std::string, std::string, bool>, MonotonicTime> seen_;
   MonotonicTime due_{};
   MonotonicTime sample_began_{};

@@ -28,7 +28,7 @@ std::optional<Refusal> AgentHeld::interrupted() const {
   return vote_.refusal;
 }
 
-// ---- To the vote --------------------------------------------------------------------------------
+// ---- Up to the vote -----------------------------------------------------------------------------
 
 AgentHeld::Actions AgentHeld::On(const WorkBegan& event) {
   if (phase() != BranchPhase::kOpen) return {};
@@ -46,7 +46,7 @@ AgentHeld::Actions AgentHeld::On(const WorkEnded& event) {
     return On(*event.prepared);
   }
   if (phase_ == BranchPhase::kRollingBack) {
-    // The statement that had to be interrupted is over.
+    // The interrupted statement has ended.
     unclear_ = event.session_lost && vote_.caller_waits;
     vote_.AnswerCaller(ending_.evidence(), actions);
     if (event.session_lost) {
@@ -58,8 +58,8 @@ AgentHeld::Actions AgentHeld::On(const WorkEnded& event) {
     return actions;
   }
   if (event.session_lost) {
-    // The database rolls an unprepared branch back by itself when its session ends. One that was to
-    // be prepared may have got that far: its statements can go to the database all at once.
+    // The database rolls back an unprepared branch when its session ends. A branch that was to be
+    // prepared may already be prepared, because its statements can be sent in one batch.
     phase_ = BranchPhase::kRollingBack;
     unclear_ = vote_.caller_waits;
     vote_.refusal = event.failure.value_or(Refusal{.cause = Cause::kConnectionLost});
@@ -69,7 +69,7 @@ AgentHeld::Actions AgentHeld::On(const WorkEnded& event) {
   } else if (expired_.has_value()) {
     GiveUp(*expired_, actions);
   } else if (event.failure.has_value() && !MutantOn(Mutant::kFailedTransactionVotesYes)) {
-    // Doomed on every database alike; holding its locks any longer helps nobody.
+    // The branch is doomed on every kind of database, so release its locks now.
     GiveUp(*event.failure, actions);
   } else if (vote_.coordinator_waits) {
     GiveUp(
@@ -78,7 +78,7 @@ AgentHeld::Actions AgentHeld::On(const WorkEnded& event) {
          .message = "Commit arrived before the statements that were to be prepared had succeeded"},
         actions);
   } else {
-    vote_.caller_waits = false;  // A failure that the branch survived kept it from being prepared.
+    vote_.caller_waits = false;  // A non-fatal failure prevented the PREPARE.
   }
   return actions;
 }
@@ -89,9 +89,9 @@ AgentHeld::Actions AgentHeld::On(const PrepareAsked& event) {
   switch (phase()) {
     case BranchPhase::kOpen:
       if (working() && vote_.caller_waits) {
-        // The session prepares it by itself; the vote is then told.
+        // The session prepares the branch by itself, and the vote is sent then.
       } else if (working()) {
-        // Work that is not finished can't be part of what the service asked to commit.
+        // Unfinished work can't be part of the work that the service asked to commit.
         GiveUp({.cause = Cause::kStatementRunning,
                 .code = "",
                 .message = "a statement was still running when Commit arrived"},
@@ -108,7 +108,7 @@ AgentHeld::Actions AgentHeld::On(const PrepareAsked& event) {
       }
       break;
     case BranchPhase::kPreparing:
-      break;  // The answer is on its way.
+      break;  // The vote is in progress.
     case BranchPhase::kPrepared:
       if (vanished_) {
         vote_.coordinator_waits = false;
@@ -121,7 +121,7 @@ AgentHeld::Actions AgentHeld::On(const PrepareAsked& event) {
     case BranchPhase::kFinishing:
     case BranchPhase::kFinished:
     case BranchPhase::kRollingBack:
-      // From memory: the database sees each verb of a gid once.
+      // Answer from memory: the database receives each XA operation for a gid only once.
       TellVote(actions);
       break;
   }
@@ -152,8 +152,8 @@ AgentHeld::Actions AgentHeld::On(const PrepareAnswered& event) {
   phase_ = BranchPhase::kRollingBack;
   if (event.vote == Vote::kNo) {
     vote_.refusal = event.refusal;
-    // A lost session may leave a prepared branch behind. The no stands: the transaction aborts, and
-    // the decision to roll back then reaches whatever is there.
+    // A lost session may leave a prepared branch behind. The NO stands: the transaction aborts, and
+    // its ABORT then rolls back any such branch.
     unclear_ = event.session_lost;
   }
   TellVote(actions);
@@ -186,13 +186,13 @@ void AgentHeld::Expired(std::string code, std::string why, Actions& actions) {
   if (phase() == BranchPhase::kPrepared && MutantOn(Mutant::kRolledBackByAge)) {
     return Start(Decision::kAbort, actions);
   }
-  // Once prepared, time decides nothing.
+  // A prepared branch never expires.
   if (phase() != BranchPhase::kOpen || expired_.has_value()) return;
-  // This cause is what every released client takes for worth another try.
+  // Every released client treats this cause as retryable.
   Refusal refusal{
       .cause = Cause::kUnknownBranch, .code = std::move(code), .message = std::move(why)};
   if (working() && vote_.caller_waits) {
-    // Its prepare may be under way already: the session knows which came first.
+    // Its PREPARE may already be in progress; only the session knows which came first.
     expired_ = std::move(refusal);
     actions.push_back(InterruptWork{});
     return;
@@ -215,7 +215,7 @@ void AgentHeld::RollBack(Actions& actions) {
   }
 }
 
-// A no is told also if nobody asks.
+// A NO is reported even if the coordinator has not asked for the vote.
 void AgentHeld::TellVote(Actions& actions) {
   if (vote_.vote == Vote::kNo && !vote_.coordinator_waits && !told_abort_) {
     actions.push_back(SendLost{vote_.refusal});
@@ -238,7 +238,7 @@ void AgentHeld::Over(Actions& actions) {
   }
 }
 
-// ---- To the end ---------------------------------------------------------------------------------
+// ---- Phase two ----------------------------------------------------------------------------------
 
 void AgentHeld::Start(Decision decision, Actions& actions) {
   ending_.Start(decision, session_ == Session::kHolds, actions);
@@ -250,7 +250,7 @@ AgentHeld::Actions AgentHeld::On(const CommitTold& event) {
     case BranchPhase::kOpen:
     case BranchPhase::kPreparing:
     case BranchPhase::kRollingBack:
-      break;  // It never voted yes: not meant, or too early. The coordinator repeats what it means.
+      break;  // No YES yet: COMMIT is stray or early. The coordinator resends a real one.
     case BranchPhase::kPrepared:
       ending_.TakeDecision(event.evidence);
       Start(Decision::kCommit, actions);
@@ -261,7 +261,8 @@ AgentHeld::Actions AgentHeld::On(const CommitTold& event) {
       ending_.Repeat(actions);
       break;
     case BranchPhase::kGone:
-      // We voted no, and yet it is committed: only the database can say what is there now.
+      // This agent voted NO, yet the transaction committed. Only the database knows the branch's
+      // state.
       ending_.TakeListing(event.listed);
       ending_.TakeDecision(event.evidence);
       Start(Decision::kCommit, actions);

@@ -1,9 +1,9 @@
-// A branch on a session of this agent, or one that was found prepared without any:
+// A branch on a session of this agent, or one that was found prepared without a session:
 //
 //   OPEN -> PREPARING -> PREPARED -> FINISHING -> FINISHED
 //     `------ROLLING BACK------> GONE (voted no, read-only, or lost)
 //
-// A prepared branch is never rolled back by the agent itself: only a decision ends it.
+// The agent never rolls back a prepared branch on its own: only a decision ends it.
 #pragma once
 
 #include <cstdint>
@@ -19,15 +19,15 @@ namespace assent::agent {
 
 class AgentHeld {
  public:
-  // At work on a session.
+  // An open branch on a session.
   AgentHeld() = default;
-  // Found prepared; as Branch::Adopted.
+  // A branch that was found prepared; see Branch::Adopted.
   AgentHeld(const std::string& evidence, JournalWord word, std::string listed);
 
   BranchPhase phase() const;
   bool working() const { return session_ == Session::kWorks; }
   bool has_session() const { return session_ != Session::kNone; }
-  // Why the work that runs was cancelled; nothing: it was not.
+  // Why the running statement was cancelled; nullopt if it was not.
   std::optional<Refusal> interrupted() const;
   const Ending& ending() const { return ending_; }
   const Refusal& refusal() const { return vote_.refusal; }
@@ -48,7 +48,7 @@ class AgentHeld {
   Actions On(const StillListed& event);
   Actions On(const Vanished& event);
   Actions On(const LeaderCame& event);
-  // The others happen to branches of applications alone.
+  // The other events apply only to app-held branches.
   template <typename Other>
   Actions On(const Other&) {
     return {};
@@ -58,11 +58,11 @@ class AgentHeld {
   enum class Session : uint8_t {
     kNone,
     kRests,
-    kWorks,  // A statement runs; its end is still to come.
-    kHolds,  // The prepared branch is tied to it.
+    kWorks,  // A statement is running, and WorkEnded will follow.
+    kHolds,  // The prepared branch is attached to it.
   };
 
-  // An open branch gives up: the statement that runs is interrupted first.
+  // Votes NO and rolls an open branch back, after interrupting any running statement.
   void GiveUp(Refusal refusal, Actions& actions);
   void RollBack(Actions& actions);
   void Expired(std::string code, std::string why, Actions& actions);
@@ -71,13 +71,13 @@ class AgentHeld {
   void Over(Actions& actions);
   void Start(Decision decision, Actions& actions);
 
-  BranchPhase phase_ = BranchPhase::kOpen;  // To the vote; the rest is of ending_.
+  BranchPhase phase_ = BranchPhase::kOpen;  // Up to the vote; ending_ has the later phases.
   Session session_ = Session::kRests;
   PendingVote vote_;
-  std::optional<Refusal> expired_;  // Its time is up; the work that runs may still prepare it.
-  bool unclear_ = false;            // Voted no, but may be prepared all the same.
+  std::optional<Refusal> expired_;  // It has expired, but the running work may still prepare it.
+  bool unclear_ = false;            // Voted NO, but may be prepared nevertheless.
   bool told_abort_ = false;
-  bool vanished_ = false;  // Voted yes, but the yes is withdrawn unless it counts already.
+  bool vanished_ = false;  // Voted YES; the vote is withdrawn unless it already counts.
   Ending ending_;
 };
 

@@ -9,8 +9,8 @@ namespace assent::agent {
 AppHeld::AppHeld(HeldByApp held, Ending under_way)
     : held_(held),
       phase_(BranchPhase::kFinishing),
-      // What is tried now does not know the session that the branch may be tied to; a look tells
-      // it.
+      // The current attempt does not know the session that the branch may be attached to. A lookup
+      // finds it.
       looking_(under_way.decision() == Decision::kAbort && !under_way.voted()),
       ending_(std::move(under_way)) {}
 
@@ -19,7 +19,7 @@ BranchPhase AppHeld::phase() const {
   return ending_.under_way() ? BranchPhase::kFinishing : phase_;
 }
 
-// ---- To the vote --------------------------------------------------------------------------------
+// ---- Up to the vote -----------------------------------------------------------------------------
 
 AppHeld::Actions AppHeld::On(const VoteAsked&) {
   Actions actions;
@@ -50,10 +50,10 @@ AppHeld::Actions AppHeld::On(const PrepareAsked&) {
       Look(actions);
       break;
     case BranchPhase::kPreparing:
-      break;  // The answer is on its way.
+      break;  // The lookup is in progress.
     case BranchPhase::kPrepared:
       if (listed_ != Listed::kYes) {
-        // Whoever asks for the vote has not decided, so it is not the decision that ended it.
+        // A coordinator that requests the vote has not decided, so no decision ended the branch.
         vote_.coordinator_waits = false;
         Withdraw(actions);
         break;
@@ -94,13 +94,13 @@ AppHeld::Actions AppHeld::On(const LookedUp& event) {
     return actions;
   }
   if (phase_ == BranchPhase::kPreparing) {
-    // Nobody has heard of a yes, so it does not count.
+    // No YES was reported, so the vote does not count.
     vote_.AnswerCaller(ending_.evidence(), actions);
     phase_ = BranchPhase::kFinishing;
     looking_ = true;
   }
   if (phase() != BranchPhase::kFinishing || !std::exchange(looking_, false)) return actions;
-  // Any other no does not say that it is not there.
+  // Other causes of a NO do not prove that the branch is absent.
   const bool absent = !event.prepared && (event.refusal.cause == Cause::kNotPrepared ||
                                           event.refusal.cause == Cause::kWrongDatabase);
   if (event.prepared) ending_.TakeListing(event.evidence);
@@ -109,7 +109,7 @@ AppHeld::Actions AppHeld::On(const LookedUp& event) {
   } else if (!absent && grace_) {
     actions.push_back(AwaitApplication{});
   } else {
-    // If it is absent, a listing once had it, and the database may tell how it ended.
+    // If the branch is absent, a listing once showed it, and the database may know its outcome.
     ending_.Start(Decision::kAbort, /*on_session=*/false, actions);
   }
   return actions;
@@ -119,10 +119,10 @@ AppHeld::Actions AppHeld::On(const LookFailed& event) {
   Actions actions;
   if (phase_ == BranchPhase::kPreparing) {
     if (event.refusal.has_value() && !told_abort_) {
-      // Nobody can tell in time whether it is prepared.
+      // Whether the branch is prepared can't be determined in time.
       return On(LookedUp{.prepared = false, .evidence = "", .refusal = *event.refusal});
     }
-    vote_.caller_waits = false;  // Whoever called is told to try again.
+    vote_.caller_waits = false;  // The caller is told to retry.
     if (!vote_.coordinator_waits && !told_abort_) {
       phase_ = BranchPhase::kGone;
       return actions;
@@ -150,11 +150,11 @@ void AppHeld::Expired(Actions& actions) {
   if (phase() == BranchPhase::kPrepared && MutantOn(Mutant::kRolledBackByAge)) {
     return ending_.Start(Decision::kAbort, /*on_session=*/false, actions);
   }
-  // Nobody's session to end. Its coordinator tells what becomes of it.
+  // The agent has no session to end. The coordinator sends the branch's outcome.
   if (phase() == BranchPhase::kOpen) phase_ = BranchPhase::kGone;
 }
 
-// ---- To the end ---------------------------------------------------------------------------------
+// ---- Phase two ----------------------------------------------------------------------------------
 
 AppHeld::Actions AppHeld::On(const CommitTold& event) {
   Actions actions;
@@ -162,7 +162,8 @@ AppHeld::Actions AppHeld::On(const CommitTold& event) {
     case BranchPhase::kOpen:
     case BranchPhase::kPreparing:
     case BranchPhase::kGone:
-      // Another agent of this resource looked and voted, or this one before it was restarted.
+      // Another agent of this resource verified the branch and voted, or this one did before a
+      // restart.
       vote_.vote = Vote::kYes;
       vote_.coordinator_waits = false;
       ending_.TakeVote(event.listed);
@@ -211,7 +212,7 @@ AppHeld::Actions AppHeld::On(const AbortTold& event) {
   return actions;
 }
 
-// There may be nothing to roll back, and then no session must be taken from anybody.
+// There may be nothing to roll back, and in that case no session may be killed.
 void AppHeld::StartAbort(const AbortTold& event, Actions& actions) {
   phase_ = BranchPhase::kFinishing;
   attempt_ = 0;
@@ -276,8 +277,7 @@ AppHeld::Actions AppHeld::On(const Vanished&) {
   vote_.refusal = GoneFromListing();
   vote_.withdrawn = true;
   if (held_.finishes && !MutantOn(Mutant::kAppsCommitIsLoss)) {
-    listed_ =
-        Listed::kNo;  // Most likely its application has committed it: the coordinator is asked.
+    listed_ = Listed::kNo;  // Probably committed by its application: ask the coordinator.
   } else {
     Withdraw(actions);
   }
@@ -286,8 +286,9 @@ AppHeld::Actions AppHeld::On(const Vanished&) {
 
 AppHeld::Actions AppHeld::On(const StillUndecided&) {
   Actions actions;
-  // So it was not its application, which ends it only once it has heard the decision. (An answer
-  // that was overtaken by the decision does no harm: a lost branch is no news any more.)
+  // The application did not finish the branch, because it does so only after it receives the
+  // decision. (An answer that the decision has overtaken is harmless: the report of a lost branch
+  // is then ignored.)
   if (phase() == BranchPhase::kPrepared && listed_ == Listed::kNo) Withdraw(actions);
   return actions;
 }

@@ -1,11 +1,10 @@
-// A branch on a session of the application, which works in it and prepares it
-// (docs/internals/protocols.md 5):
+// A branch that an application session runs and prepares (docs/internals/protocols.md 5):
 //
 //   OPEN -> PREPARING (looked up) -> PREPARED -> FINISHING -> FINISHED
-//                     `-> GONE (not there: the next who asks makes it look again)
+//                     `-> GONE (absent: the next request repeats the lookup)
 //
-// The agent votes yes only for what it has just seen in the database, and a no binds nobody. The
-// branch is never lost with its agent.
+// The agent votes YES only for a branch that it has just seen in the database, and a NO is not
+// final. The branch survives the loss of its agent.
 #pragma once
 
 #include <cstdint>
@@ -19,9 +18,9 @@ namespace assent::agent {
 
 class AppHeld {
  public:
-  // `word`: what the journal says of it.
+  // `word`: the branch's state in the journal.
   AppHeld(HeldByApp held, JournalWord word) : held_(held), ending_(word) {}
-  // It is being finished already, by who did not know that an application holds it.
+  // For a branch that the agent began to finish before it knew that the branch is app-held.
   AppHeld(HeldByApp held, Ending under_way);
 
   BranchPhase phase() const;
@@ -46,17 +45,17 @@ class AppHeld {
   Actions On(const Vanished& event);
   Actions On(const StillUndecided& event);
   Actions On(const LeaderCame& event);
-  // The others happen on sessions of this agent alone.
+  // The other events apply only to agent-held branches.
   template <typename Other>
   Actions On(const Other&) {
     return {};
   }
 
  private:
-  // A yes that was given and is not true any more.
+  // Whether the database still lists the branch after a YES vote.
   enum class Listed : uint8_t {
     kYes,
-    kNo,         // As it should be, if its application has ended it.
+    kNo,         // Expected if its application has finished it.
     kWithdrawn,  // The coordinator was told that it is lost.
   };
 
@@ -66,14 +65,14 @@ class AppHeld {
   void Withdraw(Actions& actions);
 
   HeldByApp held_;
-  BranchPhase phase_ = BranchPhase::kOpen;  // Until the verb that ends it is sent.
+  BranchPhase phase_ = BranchPhase::kOpen;  // Valid until the finishing statement is sent.
   PendingVote vote_;
   Listed listed_ = Listed::kYes;
-  // Told to abort:
+  // State after ABORT was received:
   bool told_abort_ = false;
-  bool grace_ = false;    // Its application is given time.
-  bool looking_ = false;  // Not known yet whether anything is prepared.
-  uint32_t attempt_ = 0;  // Of looks.
+  bool grace_ = false;    // The application has a grace period to roll back.
+  bool looking_ = false;  // It is not known yet whether the branch is prepared.
+  uint32_t attempt_ = 0;  // Counts lookup retries.
   Ending ending_;
 };
 

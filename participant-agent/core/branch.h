@@ -1,8 +1,8 @@
 // The state machine of one branch at its agent (docs/internals/protocols.md 4.2). Pure: it takes
 // events and returns actions, with no I/O and no clock.
 //
-// How a branch comes to its vote depends on who holds its session: agent_held.h and app_held.h. How
-// its decision is carried out does not: ending.h.
+// The steps up to the vote depend on the session's holder: agent_held.h and app_held.h. Executing
+// the decision is the same for both: ending.h.
 #pragma once
 
 #include <optional>
@@ -22,26 +22,26 @@ class Branch {
  public:
   using Phase = BranchPhase;
 
-  // A branch on a session of this agent, at work.
+  // An open branch on a session of this agent.
   Branch() = default;
 
-  // A branch that somebody prepared before this agent was started (or another agent did).
-  // `word`: what the journal says of it. `listed`: what a listing told of it, for when a decision
-  // brings no evidence. It may show that somebody ended the branch, but is no sign of a vote.
+  // A branch that was prepared before this agent started, or by another agent. `word`: its state in
+  // the journal. `listed`: the evidence from a listing, used if the decision carries none. That
+  // evidence may show that another party finished the branch, but does not imply a vote.
   static Branch Adopted(const std::string& evidence, JournalWord word, std::string listed = "") {
     return Branch(AgentHeld(evidence, word, std::move(listed)));
   }
 
-  // A branch on a session of the application, which has or will have prepared it.
-  // `word` as of Adopted.
+  // A branch on a session of the application, which has prepared it or will. `word`: as in Adopted.
   static Branch HeldBy(HeldByApp app, JournalWord word = JournalWord::kNothing) {
     return Branch(AppHeld(app, word));
   }
 
-  // A branch that is being finished turns out to be app-held. No effect on what is held already.
+  // A branch that is being finished turns out to be app-held. No effect if it is already app-held
+  // or has a session of this agent.
   void Hold(HeldByApp app);
 
-  // Advances by one event. Repeated and late events are expected (messages are resent): they are
+  // Advances by one event. Duplicate and late events are expected (messages are resent): they are
   // answered from memory or return no actions.
   std::vector<BranchAction> Step(const BranchEvent& event);
 
@@ -49,31 +49,33 @@ class Branch {
     return std::visit([](const auto& held) { return held.phase(); }, held_);
   }
   bool prepared() const { return phase() == Phase::kPrepared || phase() == Phase::kFinishing; }
-  // Nothing runs in the database and nothing will, unless the database lists it again.
+  // No statement runs for the branch, and none will unless the database lists it again.
   bool over() const { return phase() == Phase::kFinished || phase() == Phase::kGone; }
-  // The coordinator must have logged it before it may be forgotten: committed or heuristic.
+  // It committed or ended heuristically, so it may be forgotten only after the coordinator has
+  // logged that.
   bool needs_forget() const {
     return ending().over() && ending().state() != BranchState::kRolledBack;
   }
-  // Whether the group's forget ends it: once it is over, or when its application has committed it.
+  // Whether the group's forget removes it: once it is over, or its application has committed it.
   bool may_forget() const { return over() || (app_finishes() && phase() == Phase::kPrepared); }
   bool app_held() const { return std::holds_alternative<AppHeld>(held_); }
   bool app_finishes() const { return app_held() && std::get<AppHeld>(held_).app_finishes(); }
-  // App-held, and this agent claims nothing of it: neither voted yes nor told a decision. A listing
-  // that shows it is judged as if the agent had never heard of it.
+  // App-held, and this agent has neither voted YES nor received a decision. A listing that shows
+  // the branch is evaluated as if the agent did not know it.
   bool unclaimed() const { return app_held() && !prepared() && phase() != Phase::kFinished; }
-  // Statements run on its session of this agent.
+  // Whether statements are running on the agent's session for it.
   bool working() const { return !app_held() && std::get<AgentHeld>(held_).working(); }
   bool takes_work() const;
-  // Who has prepared it in spite of its end is known by the session that was named before.
+  // Whether to keep the session that was named earlier, in case it prepares the branch after the
+  // branch has ended.
   bool remembers_session() const;
-  // Why the work that runs was cancelled; nothing: it was not.
+  // Why the running statement was cancelled; nullopt if it was not.
   std::optional<Refusal> interrupted() const {
     if (app_held()) return std::nullopt;
     return std::get<AgentHeld>(held_).interrupted();
   }
   bool heuristic() const { return ending().heuristic(); }
-  // It is over, and nobody can tell how it ended.
+  // It is over, and its outcome is unknown.
   bool hazard() const { return ending().over() && ending().state() == BranchState::kHazard; }
   bool rolled_back_here() const { return ending().rolled_back_here(); }
   bool committing() const {

@@ -20,15 +20,15 @@ using branch::Decision;
 using branch::JournalWord;
 using link::BranchState;
 using link::Vote;
-// A no, with what an operator needs.
+// The reason for a NO, with details for operators.
 using Refusal = link::BranchFailure;
 
-// ---- What can happen ----------------------------------------------------------------------------
+// ---- Events -------------------------------------------------------------------------------------
 
 // Statements (or the database's START) run on the session.
 struct WorkBegan {
-  // They are all the work of the branch: if they succeed, the session prepares it at once, and
-  // whoever called for them hears the vote (AnswerVote).
+  // These statements are all the work of the branch. If they succeed, the session prepares it at
+  // once, and their caller receives the vote (AnswerVote).
   bool prepares = false;
 };
 struct PrepareAsked {
@@ -38,15 +38,15 @@ struct PrepareAnswered {
   Vote vote = Vote::kNo;
   std::string evidence;
   Refusal refusal;
-  bool session_lost = false;  // With a no: it is not known whether the branch got prepared.
-  bool attached = false;      // With a yes: the branch stays tied to its session.
+  bool session_lost = false;  // With NO: it is unknown whether the branch was prepared.
+  bool attached = false;      // With YES: the branch stays attached to its session.
   history::Stamp stamp{};
 };
 struct WorkEnded {
-  // Set: a statement failed and dooms the branch, or the session was lost.
+  // Set if a failed statement dooms the branch, or the session was lost.
   std::optional<Refusal> failure;
   bool session_lost = false;
-  std::optional<PrepareAnswered> prepared;  // The session went on and prepared it.
+  std::optional<PrepareAnswered> prepared;  // Set if the session went on to PREPARE.
 };
 struct SessionRolledBack {
   bool session_lost = false;
@@ -55,18 +55,21 @@ struct DeadlinePassed {};
 struct LaterEpochAnnounced {};  // The epoch that issued the gtrid is over.
 struct CommitTold {
   std::string evidence;
-  // What a listing told of the branch: after END nobody else may know.
+  // The evidence from a listing. After END there may be no other source.
   std::string listed = {};
 };
 struct AbortTold {
   std::string evidence;
-  // What a listing told of the branch, if no vote did: it may show that a person has ended it.
+  // The evidence from a listing, if no vote supplied any. It may show that the branch was finished
+  // manually.
   std::string listed = {};
-  // App-held, and its own session may still roll it back: not taken from it before the grace ends.
+  // The branch is app-held, and its own session may still roll it back. The agent does not take it
+  // over before the grace period ends.
   bool grace = false;
-  bool deadlock = false;  // It ends one.
+  bool deadlock = false;  // The abort resolves a deadlock.
 };
-// An operator has it ended so, against the decision that it was told, and is on record with that.
+// An operator orders this outcome against the decision that the agent received. The order is
+// logged.
 struct Overruled {
   Decision decision = Decision::kAbort;
 };
@@ -75,30 +78,31 @@ struct FinishAnswered {
   std::string detail;
   bool on_session = false;    // The session of the branch answered, not the finish pool.
   bool session_lost = false;  // With on_session.
-  bool no_effect = false;     // The verb surely did nothing: never sent, or refused.
+  bool no_effect = false;     // The operation certainly had no effect: never sent, or refused.
 };
 // The answer to ReachDatabase.
 struct DatabaseReached {};
-// A complete listing of the database lacks the branch, and not by this agent's doing.
+// A complete listing of the database lacks the branch, and this agent did not finish it.
 struct Vanished {};
 // A listing that began after the last change of phase shows the branch as prepared.
 struct StillListed {};
-struct LeaderCame {};  // A leader said hello: what it may have missed is said again.
+struct LeaderCame {};  // A leader connected: repeat the reports that it may have missed.
 
 // App-held branches only.
 struct VoteAsked {};  // By the application itself, with BranchService.Vote.
 struct LookedUp {
-  bool prepared = false;  // By a server that has proved to be the primary.
-  std::string evidence;   // With prepared.
-  Refusal refusal;        // Without.
+  bool prepared = false;  // According to a server that is verified to be the primary.
+  std::string evidence;   // If prepared.
+  Refusal refusal;        // If not prepared.
   history::Stamp stamp{};
 };
 struct LookFailed {
-  // Set: an administrator must act before the database can be asked. Otherwise it is away.
+  // Set if an administrator must act before the database can be queried. Otherwise the database is
+  // unreachable.
   std::optional<Refusal> refusal = {};
 };
-struct GracePassed {};     // The application had its time to roll back by itself.
-struct StillUndecided {};  // The coordinator, asked about it, has not decided yet.
+struct GracePassed {};     // The application's time to roll back by itself has passed.
+struct StillUndecided {};  // An inquiry found that the coordinator has not decided yet.
 
 using BranchEvent =
     std::variant<WorkBegan, WorkEnded, PrepareAsked, PrepareAnswered, SessionRolledBack,
@@ -106,9 +110,9 @@ using BranchEvent =
                  FinishAnswered, DatabaseReached, Vanished, StillListed, LeaderCame, VoteAsked,
                  LookedUp, LookFailed, GracePassed, StillUndecided>;
 
-// ---- What must happen next, in this order -----------------------------------------------------
+// ---- Actions, to be performed in order ----------------------------------------------------------
 
-struct InterruptWork {};    // Cancel the statement that runs; its end is still to be awaited.
+struct InterruptWork {};    // Cancel the running statement; its end must still be awaited.
 struct RunPrepare {};       // On the session.
 struct RollBackSession {};  // Roll the unprepared branch back on its session.
 struct ReleaseSession {
@@ -120,7 +124,7 @@ struct SendVote {
   std::string evidence;
   Refusal refusal;
 };
-// To the caller at this agent's own door: of Vote, or of the work that was to prepare.
+// To this agent's own caller: of Vote, or of the work that was to prepare the branch.
 struct AnswerVote {
   Vote vote = Vote::kNo;
   std::string evidence;
@@ -134,7 +138,8 @@ struct WriteDone {
   bool inferred = false;    // The branch was absent, and the journal had only WILL.
   bool by_journal = false;  // The database had no evidence either.
 };
-// Our verbs surely did nothing: after a restart, WILL must not take the credit for somebody else's.
+// This agent's statements certainly had no effect. After a restart, WILL must not attribute another
+// party's action to this agent.
 struct EraseWill {};
 struct FinishOnSession {
   Decision decision = Decision::kAbort;
@@ -145,28 +150,29 @@ struct FinishInPool {
   Decision decision = Decision::kAbort;
   std::string evidence;
   JournalWord word = JournalWord::kNothing;
-  uint32_t attempt = 0;  // 0: at once; more: after a back-off that grows with it.
+  uint32_t attempt = 0;  // 0: immediately; otherwise after a backoff that grows with it.
   bool slowly = false;   // An administrator must act first.
-  // Decided long ago: those that somebody waits for go first. Its place among others of the kind.
+  // Set for a backlog branch, decided long ago: its position in the backlog. Branches that a caller
+  // waits for go first.
   std::optional<size_t> behind;
 };
-// Wait as a FinishInPool of this attempt would, and for a session with the database.
+// Wait for the backoff of a FinishInPool with this attempt, and then for a database session.
 struct ReachDatabase {
   uint32_t attempt = 0;
   bool slowly = false;
 };
-// What became of the decision: COMMITTING (not done yet; the detail says what it waits for), or how
-// the branch ended.
+// The progress of the decision: COMMITTING (not done yet; `detail` gives the reason), or the
+// branch's outcome.
 struct SendFinished {
   BranchState state = BranchState::kCommitting;
   std::string detail;
   bool unlisted = false;  // As in link::FinishReported.
 };
-// See whether the database lists the app-held branch as prepared.
+// Check whether the database lists the app-held branch as prepared.
 struct LookUp {
-  uint32_t attempt = 0;  // As of FinishInPool.
+  uint32_t attempt = 0;  // As in FinishInPool.
 };
-// Answer with GracePassed when the application has had its time.
+// Reply with GracePassed when the application's grace period ends.
 struct AwaitApplication {};
 
 using BranchAction =
@@ -174,18 +180,18 @@ using BranchAction =
                  SendLost, WriteWill, WriteDone, EraseWill, FinishOnSession, FinishInPool,
                  ReachDatabase, SendFinished, LookUp, AwaitApplication>;
 
-// What makes a branch app-held, as far as the protocol cares.
+// The properties of an app-held branch that affect the protocol.
 struct HeldByApp {
-  bool finishes = false;  // Its own session ends it once it has heard the decision.
+  bool finishes = false;  // Its own session finishes it after receiving the decision.
 };
 
 enum class BranchPhase : uint8_t {
   kOpen,
   kPreparing,
   kPrepared,
-  kFinishing,    // A decision is being carried out in the database.
+  kFinishing,    // A decision is being executed in the database.
   kRollingBack,  // Unprepared, and on its way to kGone.
-  kFinished,     // The decision is carried out, or the branch ended otherwise.
+  kFinished,     // The decision was executed, or the branch ended otherwise.
   kGone,         // Over without a decision: no vote, read-only vote, lost.
 };
 std::string_view PhaseName(BranchPhase phase);

@@ -26,7 +26,7 @@ link::FinishReported FinishReport(const Gid& gid, const SendFinished& action,
 
 void RepeatCommit(const Gid& gid, JournalWord word, const Branch* branch, bool is_voter,
                   link::AgentInput* out) {
-  if (branch != nullptr && !branch->over()) return;  // Listed again: it must be done again.
+  if (branch != nullptr && !branch->over()) return;  // Listed again: it must be redone.
   if (word == JournalWord::kDone) {
     out->finished.push_back({.gid = gid, .state = BranchState::kCommitted, .detail = ""});
   } else if (branch == nullptr && !is_voter) {
@@ -77,7 +77,7 @@ std::optional<link::VoteCast> RecalledVote(const Gid& gid, const Branch* branch,
 
 link::BranchFact FactOfVoter(const Gid& gid, const quorum::Voter& voter) {
   using FactKind = link::BranchFact::Kind;
-  // A reader agrees with any outcome, so the outcome that it was told proves nothing.
+  // A reader agrees with any outcome, so the outcome that it received proves nothing.
   if (voter.outcome() == quorum::Value::kCommit && !voter.reader()) {
     return {gid, FactKind::kCommitOrdered};
   }

@@ -1,4 +1,4 @@
-// What an agent answers when the leader asks whether it finished a branch that another agent found
+// An agent's answer when the leader asks whether it finished a branch that another agent found
 // absent (docs/internals/protocols.md 10.2). Commits are in the journal; rollbacks are remembered
 // here.
 #pragma once
@@ -30,7 +30,8 @@ class Claims {
   // WILL is then also written for a commit that will find nothing.
   std::optional<BranchState> Of(const Gid& gid, const Branch* branch, JournalWord word) const {
     if (branch != nullptr && branch->phase() == Branch::Phase::kFinishing) return std::nullopt;
-    // Its report may take longer than this answer, which would let the leader withdraw the hazard.
+    // The heuristic report may arrive after this answer, which would let the leader withdraw the
+    // hazard.
     if (branch != nullptr && branch->heuristic() && !branch->hazard()) return std::nullopt;
     if (rolled_back_.gids.contains(gid)) return BranchState::kRolledBack;
     if (word == JournalWord::kWill) return BranchState::kCommitting;

@@ -25,7 +25,7 @@ void ClusterBinding::LeaderCame(uint64_t term, uint32_t group) {
 
 bool ClusterBinding::IsLed(const Gtrid& gtrid, std::optional<uint64_t> group) const {
   if (MutantOn(Mutant::kOldEpochOpened)) return true;
-  // Of a group incarnation that is over, however high its epoch, nobody will ever decide.
+  // A transaction of a past group incarnation will never be decided, however high its epoch.
   return group.value_or(gtrid.incarnation) == gtrid.incarnation &&
          gtrid.epoch >= TermOf(gtrid.group);
 }

@@ -20,20 +20,21 @@ class ClusterBinding {
   ClusterBinding(uint64_t own, bool repin) : own_(own), repin_(repin) {}
 
   bool repin() const { return repin_; }
-  // Whether it may leave the group that it has pinned for another one. `serves`: its databases are
-  // served already, under the name of the cluster.
+  // Whether the agent may leave its pinned group for another one. `serves`: it already serves its
+  // databases under the pinned cluster's name.
   bool MayLeave(const std::string& pinned_cluster, const std::string& heard_cluster,
                 bool serves) const;
-  // It follows another group now: what was known of terms and gids is of the group that is left.
+  // The agent now follows another group. Discards the terms and gids of the old one.
   void Left();
 
   void LeaderCame(uint64_t term, uint32_t group = 0);
-  // No leader of a later term has been heard of.
+  // Whether no leader of a later term is known.
   bool IsNewest(uint64_t term, uint32_t group = 0) const { return term >= TermOf(group); }
 
-  // Whether a leader that is still in office began it. `group`: the incarnation that is pinned.
+  // Whether the leader that began the transaction is still current. `group`: the pinned group
+  // incarnation.
   bool IsLed(const Gtrid& gtrid, std::optional<uint64_t> group) const;
-  // As of OpenedGids.
+  // See OpenedGids::Open.
   OpenedGids::Verdict Open(const Gid& gid, uint64_t holder) {
     return At(gid.gtrid.group).opened.Open(gid, holder);
   }

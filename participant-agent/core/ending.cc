@@ -13,7 +13,8 @@ void Ending::Start(Decision decision, bool on_session, Actions& actions) {
   attempt_ = 0;
   detail_.clear();
   rollback_error_.clear();
-  // What was known before this verb; the WILL written now says nothing about the past.
+  // word_ keeps the state from before this operation: the WILL written now says nothing about the
+  // past.
   if (decision == Decision::kCommit && word_ == JournalWord::kNothing) {
     actions.push_back(WriteWill{});
   }
@@ -27,7 +28,7 @@ void Ending::Start(Decision decision, bool on_session, Actions& actions) {
 void Ending::Take(const FinishAnswered& answer, Actions& actions) {
   if (!under_way()) return;
   const bool commit = decision_ == Decision::kCommit;
-  // From now on an absent branch may be our own work.
+  // From now on, this agent's own commit may explain an absent branch.
   if (!answer.no_effect && commit && word_ == JournalWord::kNothing) word_ = JournalWord::kWill;
   switch (answer.finish) {
     // Model: Commit, RollBack.
@@ -48,7 +49,7 @@ void Ending::Take(const FinishAnswered& answer, Actions& actions) {
       if (!commit) rollback_error_ = answer.detail;
       TryAgain(answer.finish == branch::Finish::kRefused, actions);
       break;
-    // Where an operator wanted that, it had ended before as it was decided.
+    // If an operator reversed the decision, the branch had already ended as originally decided.
     case branch::Finish::kHeuristicRollback:
       End(against_ ? BranchState::kRolledBack : BranchState::kHeuristicRollback, answer.detail,
           actions);
@@ -59,8 +60,9 @@ void Ending::Take(const FinishAnswered& answer, Actions& actions) {
       break;
     case branch::Finish::kHazard:
       if (!commit && !against_ && (evidence_.empty() || !voted_)) {
-        // Nothing is listed on a proven primary, and no yes was ever counted for it: state GONE of
-        // protocols.md 4.2, where an abort is a no-op. With a yes there would be its evidence.
+        // A verified primary does not list the branch, and no YES was ever counted for it (a YES
+        // would have left evidence). This is state GONE of protocols.md 4.2, where an abort is a
+        // no-op.
         End(BranchState::kRolledBack, "", actions);
       } else if (listed_after_end_) {
         // END can't explain this absence (protocols.md 10.2).
@@ -107,7 +109,7 @@ void Ending::TryAgain(bool slowly, Actions& actions) {
   if (MutantOn(Mutant::kFinishGivenUp)) return;
   ++attempt_;
   if (decision_ == Decision::kCommit && word_ == JournalWord::kNothing) {
-    // This may last for hours, in which somebody else may end the branch.
+    // The wait may last for hours, during which another party may finish the branch.
     actions.push_back(EraseWill{});
     actions.push_back(ReachDatabase{.attempt = attempt_, .slowly = slowly});
   } else {

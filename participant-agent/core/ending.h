@@ -1,5 +1,5 @@
-// Phase two of a branch at its agent: from the decision until its database has carried it out
-// (docs/internals/protocols.md 4.2 and 10). The same for every branch, whoever held its session.
+// Phase two of a branch at its agent: from the decision until the database has executed it
+// (docs/internals/protocols.md 4.2 and 10). The same for agent-held and app-held branches.
 #pragma once
 
 #include <cstdint>
@@ -15,21 +15,21 @@ class Ending {
  public:
   using Actions = std::vector<BranchAction>;
 
-  // `word`: what the journal says of the branch.
+  // `word`: the branch's state in the journal.
   explicit Ending(JournalWord word = JournalWord::kNothing) : word_(word) {}
 
-  // ---- What the database may need to tell how an absent branch ended ----
-  // Of a vote: somebody may have counted it as a yes.
+  // ---- Evidence that the database may need to determine an absent branch's outcome ----
+  // From a vote, which may have been counted as YES.
   void TakeVote(std::string evidence) {
     evidence_ = std::move(evidence);
     voted_ = true;
   }
-  // Of a listing, or of a look that nobody heard of.
+  // From a listing, or from a lookup whose result was never reported.
   void TakeListing(std::string evidence) {
     evidence_ = std::move(evidence);
     voted_ = false;
   }
-  // What comes with a decision: the evidence of the vote that counted, if there is any.
+  // From a decision, which carries the evidence of the counted vote, if any.
   void TakeDecision(const std::string& evidence) {
     told_after_end_ = evidence.empty();
     if (!evidence.empty()) TakeVote(evidence);
@@ -38,11 +38,11 @@ class Ending {
   bool voted() const { return voted_; }
 
   // ---- The decision ----
-  // `on_session`: the branch is tied to the session that prepared it.
+  // `on_session`: the branch is attached to the session that prepared it.
   void Start(Decision decision, bool on_session, Actions& actions);
   // Nothing is left to do in the database.
   void End(BranchState state, std::string detail, Actions& actions);
-  // Ends it otherwise than it was to be, from the next answer on; unless that is the end of it.
+  // Reverses the decision at the next answer from the database, unless that answer ends the branch.
   void Overrule(Decision decision) { overruled_ = under_way() && decision != decision_; }
   void Take(const FinishAnswered& answer, Actions& actions);
   void Take(const DatabaseReached& answer, Actions& actions);
@@ -55,7 +55,7 @@ class Ending {
     listed_after_decision_ = true;
     if (told_after_end_) listed_after_end_ = true;
   }
-  // How it ended, to who may have missed it.
+  // Reports the outcome again, in case the recipient missed it.
   void Repeat(Actions& actions) const;
 
   bool under_way() const { return phase_ == Phase::kUnderWay; }
@@ -63,7 +63,7 @@ class Ending {
   Decision decision() const { return decision_; }
   // How it ended, once it is over.
   BranchState state() const { return state_; }
-  // It ended otherwise than decided, or nobody can tell.
+  // Its outcome contradicts the decision, or is unknown.
   bool heuristic() const;
   // The database confirmed this agent's own rollback. An absent branch may also end as kRolledBack.
   bool rolled_back_here() const { return rolled_back_here_; }
@@ -75,16 +75,16 @@ class Ending {
 
   void TryAgain(bool slowly, Actions& actions);
   void TurnRound(Actions& actions);
-  // The database has done it.
+  // The database has executed the statement.
   void Done(const FinishAnswered& answer, Actions& actions);
 
   Phase phase_ = Phase::kUndecided;
-  Decision decision_ = Decision::kAbort;  // As it is being carried out.
-  bool overruled_ = false;                // The other one is to be.
-  bool against_ = false;                  // It is.
+  Decision decision_ = Decision::kAbort;  // The one being executed.
+  bool overruled_ = false;                // decision_ is about to be reversed.
+  bool against_ = false;                  // decision_ has been reversed.
   std::string evidence_;
   bool voted_ = false;
-  bool told_after_end_ = false;  // Of a commit: END drops the evidence from the group's record.
+  bool told_after_end_ = false;  // For a commit: END drops the evidence from the group's record.
   bool vanished_ = false;
   bool listed_after_decision_ = false;
   bool listed_after_end_ = false;

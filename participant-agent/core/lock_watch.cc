@@ -12,15 +12,15 @@ using branch::LockWait;
 
 constexpr uint64_t kHashStart = 0xcbf29ce484222325;
 
-// FNV-1a, with an end for each text.
+// FNV-1a, with a terminator after each string.
 uint64_t Mix(uint64_t hash, std::string_view text) {
   constexpr uint64_t kPrime = 0x100000001b3;
   for (const char c : text) hash = (hash ^ static_cast<unsigned char>(c)) * kPrime;
   return (hash ^ 0x100) * kPrime;
 }
 
-// Finds for whom the transaction on a session waits, through sessions of no transaction too: who
-// waits for those waits for whoever keeps them waiting.
+// Finds the transactions that the transaction on a session waits for. Waits are followed
+// transitively through sessions that belong to no global transaction.
 class Tracer {
  public:
   Tracer(const std::unordered_map<std::string, std::vector<LockWait>>& waits,
@@ -30,10 +30,10 @@ class Tracer {
   void Trace(const std::string& session, const Gtrid& waiter) {
     struct Place {
       std::string session;
-      uint64_t path = 0;  // Names all the waits on the way there.
+      uint64_t path = 0;  // A hash of all the waits on the path to it.
     };
     std::set<std::string> seen = {session};
-    std::set<Gtrid> holders = {waiter};  // A sibling is no other transaction.
+    std::set<Gtrid> holders = {waiter};  // A sibling branch is not another transaction.
     std::vector<Place> places = {{session, kHashStart}};
     for (size_t next = 0; next < places.size(); ++next) {
       const Place place = places[next];
@@ -78,7 +78,8 @@ void LockWatch::GatherApplications() {
       if (!first && known->second != one.gtrid) disputed.insert(one.connection_id);
     }
   }
-  // One of them was begun ahead and may never be used: who works there now can't be told.
+  // One of the transactions was begun ahead and may never be used, so the session's owner is
+  // unknown.
   for (const std::string& session : disputed) applications_.erase(session);
 }
 
@@ -107,7 +108,7 @@ void LockWatch::Begin(MonotonicTime now, Owners owners) {
   const auto is_old = [now](const auto& one) { return now - one.second.at > kApplicationsKept; };
   if (std::erase_if(named_, is_old) > 0) GatherApplications();
   answers_ = std::exchange(asked_, false);
-  // A session that another group has named before the round may be somebody else's by now.
+  // A session that another group named before the round may have a different owner by now.
   answering_ = round_;
   for (const auto& [group, named] : named_) {
     if (!named.sessions.empty()) answering_ = std::min(answering_, named.round);
@@ -122,7 +123,8 @@ std::optional<link::LockWaits> LockWatch::Found(MonotonicTime now, const std::st
   looks_ = false;
   too_soon_ = 0;
   rests_until_ = now + std::max<Duration>(kRest, kRestPerLook * (now - began_));
-  // Who has got or left a session meanwhile may have nothing to do with what was seen there.
+  // A transaction that acquired or released a session during the sample may be unrelated to the
+  // waits seen on it.
   std::erase_if(owners_, [&](const auto& one) {
     const auto own = owners.find(one.first);
     if (own != owners.end()) return own->second != one.second;
@@ -130,7 +132,7 @@ std::optional<link::LockWaits> LockWatch::Found(MonotonicTime now, const std::st
     return application == applications_.end() || application->second != one.second;
   });
   waits_.clear();
-  std::vector<const std::string*> sessions;  // In the order in which the database tells of them.
+  std::vector<const std::string*> sessions;  // In the order in which the database reports them.
   for (LockWait& wait : waits) {
     const auto [of_session, first] = waits_.try_emplace(wait.session);
     if (first) sessions.push_back(&of_session->first);
@@ -190,7 +192,7 @@ void LockWatch::Failed(MonotonicTime now, Failure failure) {
   Duration rest = kAgain;
   if (failure == Failure::kRefused) rest = kRefused;
   if (failure == Failure::kTooSoon) {
-    // A linear congruence is random enough for that; its high bits are the better ones.
+    // A linear congruential generator is random enough here; its high bits are the better ones.
     random_ = random_ * 6'364'136'223'846'793'005u + 1'442'695'040'888'963'407u;
     rest = kRest + std::chrono::milliseconds((random_ >> 33) %
                                              static_cast<uint64_t>((kRestMax - kRest).count() + 1));

@@ -1,8 +1,8 @@
-// When to ask a database who waits for whose locks, and what its answer says of global transactions
+// Decides when to sample a database's lock waits, and maps them to global transactions
 // (docs/internals/protocols.md 5.2). One for each resource.
 //
-// Nobody is asked while all work goes on: only once a branch has been at work for a while, or when
-// the coordinator needs a second look.
+// No sample is taken while all work makes progress: only once a branch's work has run for a while,
+// or when the coordinator needs another sample.
 #pragma once
 
 #include <cstdint>
@@ -23,69 +23,71 @@ namespace assent::agent {
 // Pure. Not thread-safe.
 class LockWatch {
  public:
-  // Work that takes no longer is left alone.
+  // Work that takes at most this long triggers no sample.
   static constexpr std::chrono::milliseconds kPatience{200};
-  // From one look to the next while somebody waits.
+  // The interval between samples while a session waits.
   static constexpr std::chrono::milliseconds kAgain{150};
-  // From the end of one look to the next, whoever asks for it. MariaDB has no news sooner.
+  // The minimum time from the end of one sample to the next, for any requester. MariaDB does not
+  // refresh its data sooner.
   static constexpr std::chrono::milliseconds kRest{110};
-  // At most, from a look that came too soon after somebody else's to the next. It is drawn, or two
-  // that look equally often could keep each other from seeing anything for ever.
+  // The maximum pause after a sample that came too soon after another client's. The pause is
+  // random, or two clients that sample at the same rate could starve each other forever.
   static constexpr std::chrono::milliseconds kRestMax{400};
-  // So many of them in a row take some 10 s.
+  // This many premature samples in a row take about 10 s.
   static constexpr int kTooSoonMax = 40;
-  // At least so many times as long as a look took: many who wait make it costly.
+  // The pause is at least this multiple of a sample's duration: many waiters make samples costly.
   static constexpr int kRestPerLook = 4;
-  // The coordinator says more often whose the sessions of applications are, while they have any.
+  // How long the owners of application sessions are kept. The coordinator resends them more often
+  // while there are any.
   static constexpr std::chrono::seconds kApplicationsKept{1};
-  // After an answer that only an administrator can change.
+  // The pause after an error that only an administrator can fix.
   static constexpr std::chrono::seconds kRefused{60};
-  // Of transactions for each other that one look tells of, the longest first: 700 kB at most, since
-  // a message that is larger than the coordinator takes would end the link.
+  // The maximum number of waits between transactions that one sample reports, longest first. They
+  // take at most 700 kB, because a message above the coordinator's limit would close the link.
   static constexpr size_t kWaitsMax = 5'000;
 
-  // Whose branch works on a session, as the database counts its sessions.
+  // The transaction that runs on each session, by the database's session id.
   using Owners = std::unordered_map<std::string, Gtrid>;
 
-  // Prepared branches that have left their sessions, which a pool may have lent to other work: the
-  // transaction and the session of each, "" where that is unknown. Nothing: they were not listed.
+  // Prepared branches that have left their sessions, which a pool may have reused for other work:
+  // the transaction and the session of each ("" if unknown). nullopt if they were not listed.
   using Detached = std::optional<std::multiset<std::pair<Gtrid, std::string>>>;
 
-  // Whoever looks at the same server should have another `seed`.
+  // Instances that sample the same server should have different seeds.
   explicit LockWatch(uint64_t seed) : random_(seed) {}
 
-  // The coordinator wants to know what is there from now on, and says whose the sessions of
-  // applications are. Each group says so of its own transactions; the rounds are those of group 0.
+  // The coordinator requests a new sample, and names the owners of application sessions. Each group
+  // names them for its own transactions; the rounds are those of group 0.
   void Ask(MonotonicTime now, const link::LocksAsked& asked, uint32_t group = 0);
-  // Another coordinator leads: it has heard nothing, and its rounds are others.
+  // The leader has changed. The new one has received no waits, and has its own rounds.
   void LeaderCame();
 
-  // Whether to look now. `long_work`: a branch has been at work for kPatience.
+  // Whether to sample now. `long_work`: a branch's work has run for kPatience.
   bool IsDue(MonotonicTime now, bool long_work) const;
-  // When IsDue may change without any news; max: not before there are some.
+  // When IsDue may change without a further event; max() if it can't.
   MonotonicTime Next(bool long_work) const;
-  // A look begins, and these sessions of the agent are at work for somebody.
+  // Starts a sample. `owners`: the agent's sessions that are in use.
   void Begin(MonotonicTime now, Owners owners);
-  // What it has found, with the owners of now. Nothing: the coordinator knows as much.
+  // Takes the sample's result, with the current owners. nullopt if the coordinator is up to date.
   std::optional<link::LockWaits> Found(MonotonicTime now, const std::string& resource,
                                        std::vector<branch::LockWait> waits, const Owners& owners,
                                        const Detached& detached = std::nullopt);
   enum class Failure : uint8_t {
     kPassing,
-    kTooSoon,  // After a look of somebody else: the server has no news yet.
+    kTooSoon,  // Too soon after another client's sample: the server's data is stale.
     kRefused,  // An administrator must act.
   };
   void Failed(MonotonicTime now, Failure failure);
-  // Others look so often that nothing was seen for long.
+  // Whether other clients sample so often that no sample has succeeded for a long time.
   bool blind() const { return too_soon_ >= kTooSoonMax; }
 
-  // How that transaction waited on the session in the last look; null: it did not.
+  // The transaction's wait on this session in the last sample, or null.
   const branch::LockWait* WaitOf(const std::string& session, const Gtrid& gtrid) const;
 
  private:
   struct Named {
     MonotonicTime at{};
-    uint64_t round = 0;  // The newest that had begun by then.
+    uint64_t round = 0;  // The latest round that had started by then.
     std::vector<link::AppSession> sessions;
   };
 
@@ -98,19 +100,19 @@ class LockWatch {
                                    const Owners& lent, const Detached& detached) const;
 
   uint64_t random_;
-  int too_soon_ = 0;       // Looks in a row.
-  MonotonicTime began_{};  // The last look.
+  int too_soon_ = 0;       // Consecutive premature samples.
+  MonotonicTime began_{};  // The start of the last sample.
   MonotonicTime rests_until_{};
   MonotonicTime again_{};
   bool looks_ = false;
-  bool asked_ = false;               // Since the last look began.
-  uint64_t round_ = 0;               // The coordinator's newest,
-  uint64_t answering_ = 0;           // and when the look that runs began.
-  bool answers_ = false;             // That look was asked for.
-  link::LockWaits told_;             // What the coordinator believes.
+  bool asked_ = false;               // Since the last sample began.
+  uint64_t round_ = 0;               // The coordinator's latest round.
+  uint64_t answering_ = 0;           // The round that the current sample answers.
+  bool answers_ = false;             // The current sample was requested.
+  link::LockWaits told_;             // The waits last reported to the coordinator.
   std::map<uint32_t, Named> named_;  // By group.
-  Owners applications_;              // What all of them say.
-  Owners owners_;                    // When the look began.
+  Owners applications_;              // The sessions of named_, merged.
+  Owners owners_;                    // At the start of the sample.
   std::unordered_map<std::string, std::vector<branch::LockWait>> waits_;  // By session.
 };
 

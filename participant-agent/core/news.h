@@ -13,16 +13,16 @@ namespace assent::agent {
 // Not thread-safe.
 class News {
  public:
-  // `text` is what there is to say of `subject` now.
+  // Returns whether to log `text`, the current message about `subject`.
   bool Is(const std::string& subject, std::string_view text, MonotonicTime now) {
-    // Subjects may be branches. If there are very many, some are said once more.
+    // Subjects may be branches. If there are too many, some lines are logged again.
     if (said_.size() >= kSubjectsMax && !said_.contains(subject)) said_.clear();
     auto [it, first] = said_.try_emplace(subject);
     if (!first && it->second.text == text && now - it->second.at < kAgain) return false;
     it->second = {.text = std::string(text), .at = now};
     return true;
   }
-  // It is over: whatever comes of it next is news. False: nothing had been said.
+  // Forgets the subject, so that its next message is logged. Returns false if none was logged.
   bool Over(const std::string& subject) { return said_.erase(subject) > 0; }
 
   static constexpr Duration kAgain = std::chrono::hours(1);

@@ -1,4 +1,4 @@
-// Which branches of Begin this agent has opened already, and may therefore never open again.
+// The branches registered by Begin that this agent has already opened, and must never open again.
 #pragma once
 
 #include <compare>
@@ -11,40 +11,39 @@
 
 namespace assent::agent {
 
-// A gid is never prepared twice (docs/internals/protocols.md 14.3), but a gid of Begin is opened
-// without asking the coordinator, and a request may come twice: retried by its sender, or held up
-// for as long as it likes. While the branch lives, the agent sees that by itself. Afterwards this
-// memory tells, as the anti-replay window of IPsec does (RFC 4303, section 3.4.3): the newest
-// kRemembered gids of an epoch are known one by one, and what is older than all of those is refused
-// unseen.
+// A gid is never prepared twice (docs/internals/protocols.md 14.3). But a gid from Begin is opened
+// without asking the coordinator, and a request may arrive twice: retried by its sender, or delayed
+// indefinitely. While the branch exists, the agent detects the duplicate directly. Afterwards this
+// class does, like the anti-replay window of IPsec (RFC 4303, section 3.4.3): it remembers the
+// newest kRemembered gids of an epoch, and refuses any gid that is older than all of them.
 //
-// It is lost with the process. So the coordinator names, with each gid, the incarnation of the
-// agent that may open it, and every later incarnation refuses.
+// This state is lost with the process. The coordinator therefore names, with each gid, the agent
+// incarnation that may open it, and every later incarnation refuses.
 //
 // Not thread-safe.
 class OpenedGids {
  public:
-  // Of one epoch; at most 8 MiB.
+  // Per epoch; at most 8 MiB.
   static constexpr size_t kRemembered = 1 << 17;
 
   enum class Verdict : uint8_t {
-    kFresh,        // Not opened yet, and now taken for opened.
-    kOtherHolder,  // Meant for another incarnation: that one may have opened it.
+    kFresh,        // Not opened before; now recorded as opened.
+    kOtherHolder,  // Meant for another incarnation, which may have opened it.
     kRepeated,     // Opened before.
-    kTooOld,       // May have been: it is older than everything that is remembered.
+    kTooOld,       // Possibly opened before: it is older than all remembered gids.
   };
 
   explicit OpenedGids(uint64_t incarnation, size_t remembered = kRemembered)
       : incarnation_(incarnation), remembered_(remembered) {}
 
-  // `holder`: the incarnation of the agent that the coordinator meant.
+  // `holder`: the agent incarnation that the coordinator named.
   Verdict Open(const Gid& gid, uint64_t holder);
 
-  // Epochs before `epoch` are over: whoever calls this opens no branch of theirs any more.
+  // Epochs before `epoch` are over. The caller must not open any more of their branches.
   void EpochBegan(uint64_t epoch) { epochs_.erase(epochs_.begin(), epochs_.lower_bound(epoch)); }
 
  private:
-  // What tells gids of one epoch apart.
+  // Identifies a gid within its epoch.
   struct Key {
     uint64_t seq = 0;
     uint32_t branch = 0;
@@ -53,7 +52,7 @@ class OpenedGids {
   };
   struct Epoch {
     std::set<Key> opened;
-    Key forgotten;  // Nothing up to here is known any more.
+    Key forgotten;  // Keys up to this one are no longer remembered.
     bool forgot = false;
   };
 

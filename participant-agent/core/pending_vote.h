@@ -12,12 +12,12 @@ namespace assent::agent {
 struct PendingVote {
   Vote vote = Vote::kNo;  // Once the branch is prepared or over.
   Refusal refusal;        // Why it is gone, or will be.
-  // The branch was told to abort, or is not there any more: no caller may hand its yes in.
+  // The branch received ABORT or has vanished, so no caller may submit its YES.
   bool withdrawn = false;
   bool coordinator_waits = false;
   bool caller_waits = false;
 
-  // To whoever waits, as it stands now.
+  // Sends the current vote to the waiting recipients.
   void Tell(const std::string& evidence, std::vector<BranchAction>& actions) {
     if (std::exchange(coordinator_waits, false)) {
       actions.push_back(SendVote{.vote = vote, .evidence = evidence, .refusal = refusal});
@@ -34,7 +34,7 @@ struct PendingVote {
   }
 };
 
-// Why a yes is taken back.
+// The reason for withdrawing a YES.
 inline Refusal GoneFromListing() {
   return {.cause = Cause::kConnectionLost,
           .code = "",

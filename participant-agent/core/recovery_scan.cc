@@ -6,7 +6,8 @@
 namespace assent::agent {
 namespace {
 
-// Foreign and hazardous branches are asked about again, but seldom: only an operator changes them.
+// Inquiries about foreign and hazard branches are repeated, but rarely: only an operator changes
+// them.
 constexpr Duration kLeaveAloneFor = std::chrono::minutes(1);
 
 }  // namespace
@@ -70,7 +71,7 @@ ScanVerdict RecoveryScan::Judge(const std::vector<ListedBranch>& listed,
   for (const auto& [gid, seen] : seen_) {
     if (now_seen.contains(gid)) continue;
     const Known& know = known.at(gid);
-    // Whoever is finishing it, or has finished it, is the reason that it is gone.
+    // If this agent is finishing the branch or has finished it, that explains its absence.
     if (know.knowledge == Knowledge::kNothing ||
         (know.knowledge == Knowledge::kPrepared && know.since < began)) {
       verdict.gone.push_back(gid);

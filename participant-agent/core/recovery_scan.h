@@ -1,7 +1,7 @@
-// What a listing of prepared branches means (docs/internals/protocols.md 4.2 and 4.3): which to ask
-// the coordinator about, which to leave, which are gone. Pure: no database connection in sight.
+// Interprets a listing of prepared branches (docs/internals/protocols.md 4.2 and 4.3): which ones
+// need an inquiry, which to leave, and which are gone. Pure.
 //
-// Nothing is ever rolled back by age. Age only trades questions against delay.
+// No branch is ever rolled back by age. Age only trades inquiries against delay.
 #pragma once
 
 #include <chrono>
@@ -21,44 +21,46 @@ struct ListedBranch {
   std::string evidence;
 };
 
-// What the agent itself knows of a gid when the listing arrives.
+// The agent's own state for a gid when the listing arrives.
 enum class Knowledge : uint8_t {
   kNothing,
   kAtWork,     // Open or preparing: its vote will come, or it rolls back.
   kPrepared,   // Voted yes; waits for its decision.
-  kFinishing,  // The decision is being carried out.
+  kFinishing,  // The decision is being executed.
   kOver,       // Finished or gone, as far as this agent knows.
 };
 
 struct Known {
   Knowledge knowledge = Knowledge::kNothing;
-  MonotonicTime since;  // Since when it is so.
+  MonotonicTime since;  // When it entered this state.
 };
 
-// What the coordinator said last when asked about a gid.
+// The coordinator's last answer to an inquiry about a gid.
 enum class LastAnswer : uint8_t { kNone, kRetry, kPending, kLeaveAlone };
 
 struct ScanVerdict {
   // Model: Inquire.
   std::vector<ListedBranch> inquire;
-  // Over as far as this agent knows, and yet listed: the database came back from a backup or failed
-  // over. The agent's memory of it is wrong and must be dropped; it is among `inquire` too.
+  // Branches that this agent considers over, but that are listed: the database was restored from a
+  // backup or failed over. The agent's state for them is wrong and must be dropped. They are also
+  // in `inquire`.
   std::vector<Gid> relisted;
-  // Gone, and not by this agent's doing: listed before and not now, or voted yes and not listed. If
-  // the agent still waits for its decision, it is among `inquire` too, again and again: whoever
-  // ended it may have been told the decision, and then nobody else will tell us.
+  // Branches that are gone although this agent did not finish them: listed before but not now, or
+  // voted YES but not listed. While the agent awaits such a branch's decision, the branch is also
+  // in `inquire`, repeatedly: the party that finished it may have received the decision, which is
+  // then not sent to this agent.
   std::vector<Gid> gone;
 };
 
 // One for each resource. Not thread-safe.
 class RecoveryScan {
  public:
-  // `inquiry_age`: how long a prepared branch may wait unheard before the coordinator is asked.
+  // `inquiry_age`: how long a prepared branch may wait without a message before an inquiry is sent.
   explicit RecoveryScan(Duration inquiry_age) : inquiry_age_(inquiry_age) {}
 
-  // A complete listing that began at `began`. `know` tells what the agent knows of a gid.
-  // `waiting`: what it voted yes for and waits for the decision of, listed or not. `ask_all`: a
-  // leader said hello; it is asked about every prepared branch, whatever its age.
+  // Takes a complete listing that began at `began`. `know` returns the agent's state for a gid.
+  // `waiting`: the branches that voted YES and await a decision, listed or not. `ask_all`: a leader
+  // has connected, so inquire about every prepared branch regardless of its age.
   template <typename Know>
   ScanVerdict Listed(const std::vector<ListedBranch>& listed, MonotonicTime began, bool ask_all,
                      Know&& know, const std::vector<ListedBranch>& waiting = {}) {
@@ -72,15 +74,15 @@ class RecoveryScan {
   // An inquiry was answered with anything but a decision.
   void Answered(const Gid& gid, LastAnswer answer, MonotonicTime now);
 
-  // The agent ended it and drops its memory of it: neither its absence nor its presence in a
-  // listing that is under way is news.
+  // The agent finished the branch and drops its state. Its absence is ignored, and so is its
+  // presence in a listing that is in progress.
   void Ended(const Gid& gid, MonotonicTime now) {
     Over(gid);
     if (seen_.erase(gid) > 0) --over_;
     ended_[gid] = now;
   }
 
-  // The agent ended it, and remembers that.
+  // The agent finished the branch and keeps its state.
   void Over(const Gid& gid) {
     auto it = seen_.find(gid);
     if (it == seen_.end() || it->second.over) return;
@@ -89,26 +91,26 @@ class RecoveryScan {
   }
 
   bool has_listed() const { return has_listed_; }
-  // Whether the last listing had it.
+  // Whether the last listing included it.
   bool Lists(const Gid& gid) const { return seen_.contains(gid); }
 
-  // Of a branch that this agent has not heard of: whether it was prepared before the agent came.
-  // Until the first listing there has been no time for others.
+  // For a branch unknown to this agent: whether it was prepared before the agent started. That is
+  // assumed until the first listing, as there has been no time for other branches.
   bool LeftBehind(const Gid& gid) const { return !has_listed_ || Lists(gid); }
 
-  // What the last listing told of it; empty if it was not listed.
+  // Its evidence in the last listing; empty if it was not listed.
   std::string EvidenceOf(const Gid& gid) const {
     auto it = seen_.find(gid);
     return it == seen_.end() ? "" : it->second.evidence;
   }
 
-  // When a listing first had it; nothing if the last one did not.
+  // When it was first listed; nullopt if the last listing lacks it.
   std::optional<MonotonicTime> FirstListed(const Gid& gid) const {
     auto it = seen_.find(gid);
     return it == seen_.end() ? std::nullopt : std::optional(it->second.first);
   }
 
-  // Where the last listing had it; 0: nowhere.
+  // Its position in the last listing, from 1; 0 if it was not listed.
   size_t PlaceOf(const Gid& gid) const {
     auto it = seen_.find(gid);
     return it == seen_.end() ? 0 : it->second.place;
@@ -116,13 +118,13 @@ class RecoveryScan {
 
   // Prepared branches at the last listing.
   size_t listed_count() const { return seen_.size(); }
-  // Of those, the ones that this agent has not ended since.
+  // The number of those that this agent has not finished since.
   size_t left_count() const { return seen_.size() - over_; }
 
  private:
   struct Seen {
     MonotonicTime first;
-    MonotonicTime asked{};  // Last time; the clock's zero: never.
+    MonotonicTime asked{};  // The last inquiry; zero if there was none.
     LastAnswer answer = LastAnswer::kNone;
     std::string evidence;
     size_t place = 0;  // In the listing, from 1.

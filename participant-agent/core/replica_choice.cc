@@ -15,7 +15,7 @@ void ReplicaChoice::Looked(size_t replica, MonotonicTime asked, std::string posi
                            const HasReplayed& has) {
   Known& known = replicas_[replica];
   known.ahead.push_back({.asked = asked, .position = std::move(position)});
-  // These can't make it fresh any more. After a failover some may never be reached.
+  // These samples are too old to make it fresh. After a failover some may never be reached.
   while (asked - known.ahead.front().asked > lag_max_) known.ahead.pop_front();
   while (!known.ahead.empty() && has(known.ahead.front().position)) {
     known.has_all_of = known.ahead.front().asked;

@@ -11,9 +11,10 @@ namespace assent::agent {
 
 enum class Trouble : uint8_t {
   kNone,
-  kAway,     // It can't be reached: services wait for it, and a try costs nobody anything.
-  kRefused,  // Only a person can help. Each try is a line in the database's log, and too many lock
-             // the account or the host out.
+  kAway,  // Unreachable: services are waiting for it, and a retry is harmless.
+  // Needs an operator. Each attempt adds a line to the database's log, and too many lock out the
+  // account or the host.
+  kRefused,
 };
 
 // Not thread-safe.
@@ -33,8 +34,8 @@ class RetryPause {
   Duration pause_ = Duration::zero();
 };
 
-// How long a branch waits before its database is asked again: 2 ms, doubled for each attempt, up to
-// 2 s; an administrator gets 5 s.
+// The delay before a branch's database operation is retried: 2 ms, doubled for each attempt, up to
+// 2 s. It is 5 s if an administrator must act.
 inline Duration BackOff(uint32_t attempt, bool slowly = false) {
   if (attempt == 0) return Duration::zero();
   if (slowly) return std::chrono::seconds(5);

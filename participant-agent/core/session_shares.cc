@@ -20,7 +20,7 @@ SessionShares::Answer SessionShares::Ask(const std::string& resource, const Gtri
     waits_.erase(gtrid);
     return Answer::kTake;
   }
-  if (!holds) {  // Nobody waits for it.
+  if (!holds) {  // It holds no session, so it blocks no other transaction.
     pool.clients[client].waits_until = now + reservation_;
     return Answer::kBusy;
   }

@@ -1,10 +1,10 @@
 // Allocates each resource's sessions: a request is granted now, later or never. Pure.
 //
-// Transactions that hold sessions and wait for more of them may wait for each other for ever. The
-// one that closes such a ring hears so and begins anew; what it frees goes to the others first.
+// Transactions that hold sessions and wait for more can deadlock. The one that closes the cycle is
+// refused and starts again; the sessions that it frees go to the others first.
 //
-// While sessions are scarce, new transactions of a client that has its share of them leave what is
-// free to clients that have less and wait.
+// While sessions are scarce, new transactions of a client that has its share leave the free
+// sessions to waiting clients that have less.
 #pragma once
 
 #include <chrono>
@@ -21,10 +21,10 @@ namespace assent::agent {
 class SessionShares {
  public:
   enum class Answer : uint8_t {
-    kTake,     // There is one: it is counted as taken now.
-    kBusy,     // Others hold them, and will let go.
-    kTooMany,  // The transaction holds all there are by itself.
-    kInVain,   // All are held by transactions that wait for more, as this one does.
+    kTake,     // A session is free, and now counts as taken.
+    kBusy,     // Other transactions hold the sessions, and will release them.
+    kTooMany,  // The transaction itself holds all the sessions.
+    kInVain,   // Deadlock: all are held by transactions that also wait for more.
   };
 
   // `most`: the sessions of each resource. `reservation`: how long a refused caller keeps its
@@ -32,10 +32,11 @@ class SessionShares {
   explicit SessionShares(size_t most, Duration reservation = kAsksAgain)
       : most_(most), reservation_(reservation) {}
 
-  // `client`: who asks. A transaction's sessions of a resource count as those of the first.
+  // `client`: the requester. A transaction's sessions of a resource all count for the client that
+  // took the first one.
   Answer Ask(const std::string& resource, const Gtrid& gtrid, const std::string& client,
              MonotonicTime now);
-  // One that was taken is free again.
+  // Releases a session.
   void Give(const std::string& resource, const Gtrid& gtrid);
 
   // A refused caller that still wants a session asks again within this time.
@@ -48,13 +49,13 @@ class SessionShares {
   };
   struct Client {
     size_t sessions = 0;
-    MonotonicTime waits_until{};  // For a session for a new transaction.
+    MonotonicTime waits_until{};  // Until then it waits for a session for a new transaction.
   };
   struct Pool {
     size_t taken = 0;
     std::map<Gtrid, Holder> holders;
-    std::map<std::string, Client> clients;  // That hold sessions or have waited lately.
-    // A ring was broken: so long, new transactions wait for those that were in it.
+    std::map<std::string, Client> clients;  // Those that hold sessions or waited recently.
+    // After a deadlock was broken, new transactions yield to those in the cycle until this time.
     MonotonicTime kept_until{};
   };
   struct Wait {
@@ -62,20 +63,20 @@ class SessionShares {
     MonotonicTime until;
   };
 
-  // Whether what is free is for clients that have less than their share, unlike this one. Forgets
-  // clients that have none and wait no more.
+  // Whether the free sessions are reserved for clients that, unlike this one, have less than their
+  // share. Forgets clients that have no session and no longer wait.
   bool IsForOthers(Pool& pool, const std::string& client, MonotonicTime now) const;
-  // By a transaction that holds sessions.
+  // Whether a transaction that holds sessions waits for one of this resource.
   bool IsWanted(const std::string& resource, MonotonicTime now) const;
-  // Whether one of those that hold sessions of it will let go without having got another.
+  // Whether some holder of the resource's sessions will release one without first getting another.
   bool Moves(const std::string& resource, const Gtrid& asker, MonotonicTime now,
              std::set<std::string>* seen) const;
 
   const size_t most_;
   const Duration reservation_;
   std::map<std::string, Pool> pools_;
-  std::map<Gtrid, Wait> waits_;    // Of those that hold sessions.
-  std::map<Gtrid, size_t> holds_;  // Sessions of all resources.
+  std::map<Gtrid, Wait> waits_;    // Only of transactions that hold sessions.
+  std::map<Gtrid, size_t> holds_;  // Session counts over all resources.
 };
 
 }  // namespace assent::agent

@@ -23,14 +23,15 @@ class Termination {
     quorum::Request request;
   };
 
-  // `voters`: as PREPARE named them. `own`: as of quorum::Proposer.
+  // `voters`: as listed in PREPARE. `own`: as in quorum::Proposer.
   Termination(std::vector<quorum::VoterPlace> voters, uint64_t own)
       : voters_(std::move(voters)), proposer_(voters_.size() | 1, own) {}
 
-  // Whoever has not answered is asked again after `pause`, and rivals outrank each other no more.
+  // Asks the voters that have not answered again after `pause`. The pause also keeps rival
+  // proposers from preempting each other forever.
   std::vector<Ask> Tick(MonotonicTime now, Duration pause);
   std::vector<Ask> Take(const Bqual& voter, const quorum::Answer& answer);
-  // What every voter is to be told: once, when the outcome is known.
+  // The messages that announce the outcome to every voter. Returned once, when it is known.
   std::vector<Ask> Tell();
 
   const std::optional<quorum::Value>& outcome() const { return proposer_.outcome(); }
@@ -38,7 +39,7 @@ class Termination {
   const quorum::Ballot& ballot() const { return proposer_.ballot(); }
 
  private:
-  // The group has a number, too, and can't be asked.
+  // Drops requests to the group, which also has a voter number but can't be asked.
   std::vector<Ask> ToAgents(const std::vector<quorum::Proposer::Ask>& asks) const;
 
   std::vector<quorum::VoterPlace> voters_;

@@ -10,10 +10,10 @@ namespace assent::agent {
 class WorkSequence {
  public:
   enum class Verdict : uint8_t {
-    kRun,     // The next one: run it.
-    kReplay,  // The last one again: give the stored answer.
-    kJoin,    // The one that runs now, again: answer when it ends.
-    kBusy,    // The next one while the last still runs: one at a time.
+    kRun,     // The next call: run it.
+    kReplay,  // A repeat of the last call: return the stored answer.
+    kJoin,    // A repeat of the running call: answer when it ends.
+    kBusy,    // The next call while the last still runs; only one runs at a time.
     kGap,     // Neither the next nor the last.
   };
 
