@@ -1,4 +1,4 @@
-// What the voters of a three-phase commit are asked, and what they answer
+// The requests to the voters of a three-phase commit, and their answers
 // (docs/internals/protocols.md 7). Values only.
 #pragma once
 
@@ -9,10 +9,10 @@
 
 namespace assent::quorum {
 
-// Of two ballots the greater one counts. Round 0 belongs to the leader that began the transaction.
+// A higher ballot supersedes a lower one. Round 0 belongs to the leader that began the transaction.
 struct Ballot {
   uint32_t round = 0;
-  uint64_t proposer = 0;  // Tells apart who chose the same round.
+  uint64_t proposer = 0;  // Distinguishes proposers that chose the same round.
 
   auto operator<=>(const Ballot&) const = default;
 };
@@ -28,19 +28,19 @@ struct Proposal {
 
 // ---- Requests -----------------------------------------------------------------------------------
 
-// "Take part in no ballot below this one, and say what you have accepted."
+// Asks the voter to promise to reject lower ballots, and to return its accepted proposal.
 struct Elect {
   Ballot ballot;
 
   bool operator==(const Elect&) const = default;
 };
-// "Accept this value." Of ballot 0 and commit it is the pre-commit.
+// Asks the voter to accept a value. Commit in ballot 0 is the pre-commit.
 struct Accept {
   Proposal proposal;
 
   bool operator==(const Accept&) const = default;
 };
-// "This is the outcome."
+// Announces the outcome.
 struct Told {
   Value outcome = Value::kAbort;
 
@@ -61,9 +61,9 @@ struct Accepted {
 
   bool operator==(const Accepted&) const = default;
 };
-// The voter has promised itself to a higher ballot.
+// The voter has promised a higher ballot.
 struct Outranked {
-  Ballot ballot;  // That was asked about.
+  Ballot ballot;  // The ballot of the request.
   Ballot by;
 
   bool operator==(const Outranked&) const = default;
@@ -78,8 +78,8 @@ struct Decided {
 struct Refused {
   bool operator==(const Refused&) const = default;
 };
-// The voter can't tell whether it has voted: its journal was lost, or it has been told to forget.
-// Counts for nothing.
+// The voter does not know whether it has voted: its journal was lost, or it was told to forget.
+// This answer is not counted.
 struct NoWord {
   bool operator==(const NoWord&) const = default;
 };

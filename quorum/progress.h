@@ -8,10 +8,10 @@
 
 namespace assent::quorum {
 
-// What the proposer is about, and how many voters it has and needs; empty once the outcome is
-// known.
+// The proposer's current step, and how many voters have answered and are needed. Empty once the
+// outcome is known.
 std::string ProgressOf(const Proposer& proposer);
-// What one voter has said to it last.
+// Describes one voter's last answer.
 std::string WordOf(const Proposer& proposer, size_t voter);
 
 }  // namespace assent::quorum

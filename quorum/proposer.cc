@@ -38,8 +38,8 @@ std::vector<Proposer::Ask> Proposer::Take(size_t voter, const Answer& answer) {
   return before == Stage::kElecting && stage_ == Stage::kProposing ? Asks() : std::vector<Ask>{};
 }
 
-// Step 3: the value of the highest ballot among a quorum; none has accepted any: nobody can have
-// been told that it is committed, nor will be.
+// Step 3: propose the value accepted in the highest ballot within a quorum. If none was accepted,
+// propose abort: no party can have been told that the transaction committed, or ever will be.
 // Model: CountPromise.
 void Proposer::On(size_t voter, const Promised& answer) {
   if (stage_ != Stage::kElecting || answer.ballot != ballot_ || answered_[voter]) return;
@@ -70,7 +70,7 @@ void Proposer::On(size_t, const Outranked& answer) {
   if (answer.ballot == ballot_) stage_ = Stage::kOutranked;
 }
 
-// Step 2, and at any time, also of those who were asked something else.
+// Step 2. Applies at any stage, whichever request the voter is answering.
 // Model: HearOutcome.
 void Proposer::On(size_t, const Decided& answer) {
   if (stage_ == Stage::kProposing && MutantOn(Mutant::kQuorumDeaf)) return;
@@ -87,7 +87,7 @@ void Proposer::Propose(Value value) {
 
 std::vector<Proposer::Ask> Proposer::Again() {
   if (stage_ == Stage::kElecting && MutantOn(Mutant::kQuorumTimeOutDecides)) {
-    // Classic three-phase commit: whoever answers in time decides.
+    // Classic three-phase commit: the voters that answer in time decide.
     if (std::find(answered_.begin(), answered_.end(), true) != answered_.end()) {
       outcome_ = commits_ > 0 ? Value::kCommit : Value::kAbort;
     }

@@ -1,8 +1,8 @@
-// Who brings a three-phase commit to its outcome: the leader that began it, with ballot 0; a later
-// leader, or any agent that waits for one, with higher ballots: the steps of
-// docs/internals/protocols.md 7.2.
+// Drives a three-phase commit to its outcome (docs/internals/protocols.md 7.2). The proposer is the
+// leader that began the transaction, with ballot 0, or else a later leader or any agent that is
+// waiting for a leader, with higher ballots.
 //
-// Pure. A proposer keeps nothing on disk: one that dies has just stopped.
+// Pure. A proposer has no durable state, so a crash merely stops it.
 #pragma once
 
 #include <cstddef>
@@ -24,27 +24,27 @@ class Proposer {
     bool operator==(const Ask&) const = default;
   };
 
-  // Of `voters` voters, an odd number, any majority decides. `own` is nobody else's. `above`: no
-  // ballot up to here is used; whoever proposes for a transaction again starts above its last one,
-  // since a ballot has one value only.
+  // `voters` is odd, and any majority decides. `own` must be unique to this proposer. Only ballots
+  // higher than `above` are used: a party that proposes again for a transaction must start above
+  // its last ballot, because a ballot may have only one value.
   Proposer(size_t voters, uint64_t own, Ballot above = {});
 
-  // Ballot 0: the pre-commit. Only by the leader that began the transaction, once every voter has
-  // voted yes and the group has the transaction on record.
+  // Ballot 0: the pre-commit. Only for the leader that began the transaction, once every voter has
+  // voted YES and the group has logged QBEGIN.
   std::vector<Ask> PreCommit();
-  // The next ballot, above all that was seen: what is asked is what has been accepted.
+  // Starts a ballot above all those seen, and asks the voters for their accepted proposals.
   std::vector<Ask> Elect();
   std::vector<Ask> Take(size_t voter, const Answer& answer);
-  // Some answer is late: asks again whoever has not answered.
+  // Repeats the request to the voters that have not answered.
   std::vector<Ask> Again();
 
-  // Once known it never changes. Tell it to everybody.
+  // Once known, it never changes. The caller announces it to all voters.
   const std::optional<Value>& outcome() const { return outcome_; }
-  // A higher ballot has appeared: wait a random time, then Elect again, unless the outcome comes.
+  // A higher ballot has appeared. Wait a random time and Elect again, unless the outcome arrives.
   bool outranked() const { return stage_ == Stage::kOutranked; }
   const Ballot& ballot() const { return ballot_; }
 
-  // For people (progress.h).
+  // For progress reports (progress.h).
   enum class Stage : uint8_t { kIdle, kElecting, kProposing, kOutranked };
   Stage stage() const { return stage_; }
   Value value() const { return value_; }
@@ -68,11 +68,11 @@ class Proposer {
   uint64_t own_;
   Stage stage_ = Stage::kIdle;
   Ballot ballot_;
-  Ballot seen_;                 // The highest of all.
-  std::vector<bool> answered_;  // By voter: the question of this stage.
+  Ballot seen_;                 // The highest ballot seen.
+  std::vector<bool> answered_;  // By voter: whether it has answered this stage's request.
   std::vector<std::optional<Answer>> heard_;
-  std::optional<Proposal> newest_;  // Of what those who promised have accepted.
-  size_t commits_ = 0;              // So many of them a commit.
+  std::optional<Proposal> newest_;  // The highest accepted proposal in the promises.
+  size_t commits_ = 0;              // The number of promises whose accepted value is commit.
   Value value_ = Value::kAbort;
   std::optional<Value> outcome_;
 };

@@ -24,7 +24,7 @@ Voter::Step Voter::Take(const Request& request) {
   if (refused_) return {.entry = std::nullopt, .answer = Refused{}};
   if (!bound_ && !std::holds_alternative<Told>(request)) {
     // Model: Refuse.
-    // REFUSE: nobody can have counted a yes, and from now on nobody will.
+    // REFUSE: no YES can have been counted, and from now on none will be.
     refused_ = true;
     return {.entry = Entry{.kind = Entry::Kind::kRefused}, .answer = Refused{}};
   }

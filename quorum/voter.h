@@ -1,8 +1,7 @@
-// One voter of a three-phase commit: the agent of one branch, or the group of coordinators.
-// Its rules are those of docs/internals/protocols.md 7.1, and names in capitals are the records of
-// its journal.
+// One voter of a three-phase commit: the agent of one branch, or the coordinator group. It follows
+// docs/internals/protocols.md 7.1. Names in capitals are journal records.
 //
-// Pure: the shell keeps the entries on disk, and answers when they are there.
+// Pure: the caller writes the entries to disk, and answers once they are durable.
 #pragma once
 
 #include <cstdint>
@@ -12,14 +11,14 @@
 
 namespace assent::quorum {
 
-// What a voter must find again after a crash.
+// The state that a voter must recover after a crash.
 struct Entry {
   enum class Kind : uint8_t {
     kBound = 1,     // W: it may vote yes. From here on only a quorum decides.
-    kRefused = 2,   // REFUSE: it never will.
+    kRefused = 2,   // REFUSE: it will never vote yes.
     kPromised = 3,  // PROM: with the ballot.
     kAccepted = 4,  // ACC: with the ballot and the value.
-    kReader = 5,    // It has written nothing, and only its word counts.
+    kReader = 5,    // The branch wrote nothing, so only the journal has its vote.
   };
   Kind kind = Kind::kBound;
   Proposal proposal{};
@@ -31,26 +30,26 @@ struct Entry {
 class Voter {
  public:
   struct Step {
-    // To be forced, together with every entry before it, before the answer leaves. Nothing: only
-    // those before it.
+    // Must be fsynced, with all earlier entries, before the answer is sent. If it is unset, the
+    // earlier entries must still be.
     std::optional<Entry> entry;
     Answer answer;
   };
 
-  // Its branch is asked for its vote. The vote leaves once the entry is on disk; it may be written
-  // while the database prepares. Nothing: it is there, or the voter has refused.
+  // The branch's vote is requested. The vote may be sent once the entry is durable; the entry may
+  // be written while the database prepares. nullopt if it already exists, or the voter has refused.
   std::optional<Entry> Bind();
-  // The branch has written nothing. The database keeps no trace of it, so the vote must.
+  // The branch wrote nothing. The database keeps no trace of it, so the journal must.
   std::optional<Entry> Read();
-  // It has refused, or knows the outcome: its vote is no.
+  // False if it has refused or knows the outcome; its vote is then NO.
   bool may_vote() const { return !refused_ && !outcome_.has_value(); }
   bool bound() const { return bound_; }
   bool reader() const { return reader_; }
 
-  // Rules 2 and 3: ELECT and ACCEPT. Repeated requests are answered alike.
+  // Rules 2 and 3: ELECT and ACCEPT. A duplicate request gets the same answer.
   Step Take(const Request& request);
 
-  // After a restart: the entries of the journal, in order.
+  // After a restart, call this for each journal entry in order.
   void Replay(const Entry& entry);
 
   const Ballot& promised() const { return promised_; }

@@ -1,5 +1,5 @@
-// Who the other voters of a three-phase commit are, and where each is asked. In the order of their
-// branches; behind them, where their number is even, stands the group of coordinators.
+// A voter of a three-phase commit, and its address. Voters are listed in branch order. If their
+// number is even, the coordinator group is an additional, last voter.
 #pragma once
 
 #include <string>
