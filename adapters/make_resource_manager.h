@@ -1,5 +1,5 @@
-// Any database's adapter by the name of its kind. Brings every client library along, so only
-// assent-agent links it; who needs no connection uses adapters/common/kinds.h.
+// Creates the adapter for a kind of database. It depends on every client library, so only
+// assent-agent links it; code that needs no connection uses adapters/common/kinds.h.
 #pragma once
 
 #include <cstdint>
@@ -13,13 +13,13 @@
 
 namespace assent::adapters {
 
-// `kind`: a Kind::name. INVALID_ARGUMENT names the known ones. Does not connect: the first session
-// or Probe does.
+// `kind` is a Kind::name; otherwise INVALID_ARGUMENT lists the known kinds. Does not connect: the
+// first session or Probe does.
 Result<std::unique_ptr<ResourceManager>> MakeResourceManager(std::string_view kind,
                                                              ConnectOptions options);
 
-// A read replica of `primary` at `host` and `port`, reached as that is in all else; a renewed
-// password is in force for both. Errors as above. Does not connect either.
+// A read replica of `primary` at `host` and `port`. All other options are the primary's, and a
+// renewed password applies to both. Errors as above. Does not connect.
 Result<std::unique_ptr<Replica>> MakeReplica(std::string_view kind, const ConnectOptions& primary,
                                              std::string host, uint16_t port);
 

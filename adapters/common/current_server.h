@@ -1,5 +1,5 @@
-// Which server a resource's address leads to. Open connections stay with their server when a DNS
-// name or a proxy moves on, so only new connections can tell.
+// Tracks the server to which a resource's address leads. Open connections stay with their server
+// when a DNS name or a proxy is redirected, so only new connections reveal a change.
 #pragma once
 
 #include <atomic>
@@ -23,11 +23,11 @@ class CurrentServer {
   // supersedes nothing: a DNS name may lead to either server for a while.
   uint64_t Reached(const std::string& instance, bool writable, MonotonicTime began)
       EXCLUDES(mutex_);
-  // When the address was found to lead to another server, if it ever was. Instances that differ
-  // only behind their last '@' are starts of the same server.
+  // When the address was found to lead to another server, if ever. Instances that differ only after
+  // their last '@' are starts of the same server.
   std::optional<MonotonicTime> moved_at() EXCLUDES(mutex_);
-  // The primary that took over at `moved_at` lists these branches. Only those of its first listing
-  // can have been prepared on the server before.
+  // Records the branches listed by the primary that took over at `moved_at`. Only those in its
+  // first listing can have been prepared on the previous server.
   void NoteListing(MonotonicTime moved_at, const std::vector<Gid>& prepared) EXCLUDES(mutex_);
   bool MayBeInherited(const Gid& gid) EXCLUDES(mutex_);
   // The identity of the server of the coordinators' current generation; empty if that is not this
@@ -56,9 +56,10 @@ class CurrentServer {
   Mutex mutex_;
   std::string instance_ GUARDED_BY(mutex_);
   std::string accepted_ GUARDED_BY(mutex_);
-  MonotonicTime latest_ GUARDED_BY(mutex_){};  // Of the attempts that reached instance_.
+  // The start of the latest attempt that reached instance_.
+  MonotonicTime latest_ GUARDED_BY(mutex_){};
   std::optional<MonotonicTime> moved_at_ GUARDED_BY(mutex_);
-  std::optional<std::set<Gid>> inherited_ GUARDED_BY(mutex_);  // Nothing: not listed yet.
+  std::optional<std::set<Gid>> inherited_ GUARDED_BY(mutex_);  // Unset until the first listing.
   std::atomic<uint64_t> generation_ = 1;
   std::atomic<uint64_t> demotions_ = 0;
   std::atomic<bool> refuses_logins_ = false;

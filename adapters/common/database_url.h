@@ -32,7 +32,7 @@ struct DatabaseUrl {
 // Errors are INVALID_ARGUMENT, and quote nothing that could be part of a password.
 Result<DatabaseUrl> ParseDatabaseUrl(std::string_view text);
 
-// MariaDB and MySQL share an adapter, which asks the server what it is: either scheme fits both.
+// MariaDB and MySQL share an adapter, which detects the server's type, so either scheme fits both.
 inline bool FitsKind(const DatabaseUrl& url, std::string_view kind) {
   return (url.kind == "postgresql") == (kind == "postgresql");
 }

@@ -5,7 +5,7 @@
 namespace assent::adapters {
 namespace {
 
-// Cuts the digits off that `text` begins with, and says how many they were.
+// Removes the leading digits of `text`, and returns their number.
 size_t TakeDigits(std::string_view* text) {
   size_t digits = 0;
   while (digits < text->size() && (*text)[digits] >= '0' && (*text)[digits] <= '9') ++digits;

@@ -1,11 +1,11 @@
-// How a decimal is written: "-12.50", "1E-7".
+// The syntax of decimals, such as "-12.50" and "1E-7".
 #pragma once
 
 #include <string_view>
 
 namespace assent::adapters {
 
-// Digits with at most one point, a sign before them or not, an exponent behind them or not. Every
+// Accepts digits with at most one decimal point, an optional sign and an optional exponent. Every
 // database reads this text as the same exact number.
 bool IsDecimal(std::string_view text);
 

@@ -1,4 +1,4 @@
-// What the facts of an examination mean for an operator. Pure.
+// Turns the results of an examination into checks for an operator. Pure.
 #pragma once
 
 #include <chrono>
@@ -11,18 +11,18 @@
 
 namespace assent::adapters {
 
-// A check for everything that was looked at, in the order in which one would mend it. An error: the
-// database could not even be reached, or refused the login.
+// One check for each item examined, in the order in which problems should be fixed. `examined` is
+// an error if the database was unreachable or refused the login.
 std::vector<checkup::Check> Diagnose(const Result<Examination>& examined);
 
-// `whose`: "the agent's", with which it is compared.
+// `whose` names the reference clock, such as "the agent's".
 checkup::Check DiagnoseClock(std::chrono::milliseconds ahead, const std::string& whose);
 
 // No finding is fatal.
 bool IsFit(const ProbeReport& report);
 
-// How far a server's clock is ahead, if it said `server` (since 1970) between these two moments of
-// ours. Zero where the time that its answer took explains the difference.
+// How far ahead a server's clock is, given that it reported `server` (since 1970) between the local
+// times `before` and `after`. Zero if the round trip explains the difference.
 std::chrono::milliseconds ClockAhead(std::chrono::milliseconds server,
                                      std::chrono::system_clock::time_point before,
                                      std::chrono::system_clock::time_point after);

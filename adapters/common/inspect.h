@@ -1,4 +1,4 @@
-// What the answers to ResourceManager::Inspect have in common, whatever the database. Pure.
+// Database-independent helpers for the results of ResourceManager::Inspect. Pure.
 #pragma once
 
 #include <vector>
@@ -7,12 +7,13 @@
 
 namespace assent::adapters {
 
-// Counts them all and keeps those who have waited longest.
+// Counts all waiting sessions, and keeps those that have waited longest.
 void SetWaiting(std::vector<branch::WaitingSession> waiting, branch::Inspection* to);
-// As SetWaiting: those with the most rows first.
+// Keeps the locks with the most rows, in descending order.
 void SetLocks(std::vector<branch::HeldLock> locks, branch::Inspection* to);
 
-// Of a branch that is not listed, and of which the server remembers nothing: `why` says that.
+// Sets the outcome from the journal, for an unlisted branch of which the server has no record.
+// `why` describes that absence.
 void JudgeByJournal(const InspectedBranch& branch, const std::string& why, branch::Inspection* to);
 
 }  // namespace assent::adapters

@@ -9,11 +9,11 @@
 
 namespace assent::adapters {
 
-// Copies share the text: a renewed one is in force wherever it was handed to. Thread-safe.
+// Copies share the text, so a renewal applies to all of them. Thread-safe.
 class Password {
  public:
   Password() = default;
-  // Not explicit: given like the text that it holds.
+  // Implicit, so that a string can be passed as a password.
   Password(std::string text) { Renew(std::move(text)); }
   Password(const char* text) : Password(std::string(text)) {}
 

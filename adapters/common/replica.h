@@ -1,5 +1,5 @@
-// A read replica of a resource's database: sessions that only read there, and how far it has
-// followed its primary. What is good enough for work is for the agent to say.
+// A read replica of a resource's database: its read-only sessions and its replication progress. The
+// agent decides how much lag is acceptable.
 #pragma once
 
 #include <chrono>
@@ -12,25 +12,25 @@
 
 namespace assent::adapters {
 
-// Where a server stands in the primary's log. Opaque to everybody but the adapter that made it, and
-// never sent to a server.
+// A server's position in the primary's log. Opaque outside the adapter that created it, and never
+// sent to a server.
 struct LogPlace {
-  std::string position;  // As the server writes it; fit for people.
-  std::string history;   // What tells this log from that of other data.
+  std::string position;  // In the server's own format, suitable for display.
+  std::string history;   // Distinguishes this log from the logs of other databases.
 };
 
-// Why a replica can't be compared with its primary, for people.
+// Why a replica can't be compared with its primary, for display.
 struct Hindrance {
-  bool needs_person = false;  // Otherwise a server is away, and may come back.
+  bool needs_person = false;  // Otherwise a server is unavailable, and may recover.
   std::string found;
-  std::string remedy;  // The same for as long as the reason is.
+  std::string remedy;  // Constant for as long as the cause is the same.
 };
 
-// Of a replica or a primary that gave no session, or no answer.
+// For a replica or a primary that could not be connected to or queried.
 Hindrance ReplicaHindrance(const WorkError& error);
 Hindrance PrimaryHindrance(const WorkError& error);
 
-// The longest wait for a connection to a replica, and for each answer about a position.
+// The timeout for connecting to a replica, and for each position query.
 inline constexpr std::chrono::milliseconds kReplicaPatience{2'000};
 
 class Replica {
@@ -40,27 +40,27 @@ class Replica {
   // For branches with StartOptions::read_only that are not serializable. They never vote yes.
   // Thread-safe.
   virtual std::variant<std::unique_ptr<WorkSession>, WorkError> OpenReadSession() = 0;
-  // As ResourceManager::TakeSnapshot, not of_primary. Thread-safe.
+  // Like ResourceManager::TakeSnapshot without of_primary. Thread-safe.
   virtual std::variant<std::unique_ptr<Snapshot>, WorkError> TakeSnapshot(
       std::chrono::milliseconds limit) = 0;
 
-  // The rest is for one thread. It keeps a session on each of the two servers, and opens another
-  // at the next call when one is lost.
+  // The remaining methods are for one thread. They keep a session on each of the two servers, and
+  // replace a lost one at the next call.
 
-  // Up to where readers of the replica see what the primary has committed.
+  // The position up to which the primary's commits are visible on the replica.
   virtual std::variant<LogPlace, Hindrance> Replayed() = 0;
-  // Before it lies all that the primary has committed by now.
+  // A position that follows all of the primary's commits so far.
   virtual std::variant<LogPlace, Hindrance> Written() = 0;
-  // Why this is no replica of this primary, if so. `written` must have been asked for after
-  // `replayed`: no replica is ahead then. Both sessions are closed if so: after a failover the
-  // addresses may lead to other servers.
+  // Why the server is not a replica of this primary, if it is not. `written` must have been read
+  // after `replayed`, so that a true replica can't be ahead. A mismatch closes both sessions: after
+  // a failover the addresses may lead to other servers.
   virtual std::optional<Hindrance> WhyStranger(const LogPlace& replayed,
                                                const LogPlace& written) = 0;
-  // Whether who stands at the first position has all before the second. Asks no server.
+  // Whether a server at `replayed` has everything up to `written`. Queries no server.
   virtual bool Includes(const std::string& replayed, const std::string& written) const = 0;
 };
 
-// Each adapter's maker; neither connects. The options differ in host and port.
+// The adapters' factories; neither connects. The options differ in host and port.
 std::unique_ptr<Replica> MakePostgresReplica(ConnectOptions primary, ConnectOptions replica);
 std::unique_ptr<Replica> MakeMysqlReplica(ConnectOptions primary, ConnectOptions replica);
 

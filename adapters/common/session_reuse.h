@@ -1,4 +1,4 @@
-// What the adapters share to keep a reused session equal to a new connection.
+// Shared helpers that keep a reused session equal to a new connection.
 #pragma once
 
 #include <chrono>

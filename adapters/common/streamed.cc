@@ -1,5 +1,5 @@
-// Rows for a sink: what is common to the adapters, and how a session that can only give them all at
-// once does it.
+// Streaming helpers shared by the adapters, and the default ExecuteStreamed, which buffers the
+// whole result.
 #include <utility>
 
 #include "adapters/resource_manager.h"

@@ -1,12 +1,12 @@
-// The branch that an examination prepares to see whether a database keeps one, and how it is
-// written. It is of no transaction: its id is no gid, and its format id is not ours, so that no
-// recovery takes it for a branch. It has no work in it, leaves nothing in a binary log, and can
-// only be rolled back.
+// The test branch that an examination prepares to verify that the database keeps prepared branches.
+// It belongs to no transaction: its id is not a gid and its format id differs, so recovery never
+// mistakes it for a real branch. It does no work, writes nothing to a binary log, and can only be
+// rolled back.
 //
 //   id = "assent-doctor:" number ":" cluster ":" resource
 //
-// Whoever prepared it rolls it back at once. If he dies, an agent of the resource does so when its
-// recovery has seen the branch for a while (LeftTrials).
+// The process that prepared it rolls it back at once. If that process dies, an agent of the
+// resource does so after its recovery scans have seen the branch for a while (LeftTrials).
 #pragma once
 
 #include <chrono>
@@ -28,30 +28,30 @@ inline constexpr int32_t kTrialFormatId = 0x41534E44;  // "ASND".
 std::string NewTrial(const std::string& cluster, const std::string& resource);
 bool IsTrialOf(std::string_view id, const std::string& cluster, const std::string& resource);
 
-// As PREPARE TRANSACTION and XA START take it. `id` is of NewTrial or IsTrialOf.
+// Literals for PREPARE TRANSACTION and XA START. `id` must satisfy IsTrialOf.
 std::string PostgresTrialLiteral(const std::string& id);
 std::string XaTrialLiteral(const std::string& id);
-// From a row of XA RECOVER, as GidFromXaRecover (xid.h); empty unless it is a trial.
+// Like GidFromXaRecover (xid.h), for a row of XA RECOVER. Empty unless it is a trial.
 std::string TrialFromXaRecover(int64_t format_id, size_t gtrid_bytes, std::string_view data);
 
-// Each returns why it failed.
+// Each step returns its error, if any.
 struct TrialSteps {
   std::function<Status()> prepare;
   std::function<Status()> reconnect;  // Drops the session that prepared it.
   std::function<Status()> find;
   std::function<Status()> roll_back;
 };
-// One after the other, up to the first that fails.
+// Runs the steps in order, and stops at the first failure.
 Trial Carry(const TrialSteps& steps);
 
-// Finds trials that nobody rolls back any more. Goes by how long it has seen them, so that no
-// clocks are compared. Pure.
+// Finds abandoned trials. It measures how long each has been listed, so that no clocks are
+// compared. Pure.
 class LeftTrials {
  public:
   // Longer than an examination takes.
   static constexpr std::chrono::seconds kLeftAfter{20};
 
-  // Of those listed `now`: which to roll back. One that stays is named again, as seldom.
+  // Returns the listed trials to roll back. One that stays listed is due again after kLeftAfter.
   std::vector<std::string> Due(const std::vector<std::string>& listed,
                                std::chrono::steady_clock::time_point now);
 

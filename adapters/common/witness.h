@@ -1,5 +1,5 @@
-// What the evidence of a vote says of the witness (ConnectOptions::witness), for who doesn't know
-// the rest of it. Pure.
+// The witness flag (ConnectOptions::witness) in a vote's evidence, for code that treats the rest of
+// the evidence as opaque. Pure.
 #pragma once
 
 #include <string_view>
@@ -8,10 +8,10 @@
 
 namespace assent::adapters {
 
-// The branch has written it.
+// The branch has written a witness row.
 inline constexpr std::string_view kWitnessWritten = " witness=row";
 
-// Without that word: that the witness is missing then proves nothing.
+// Removes the flag, so that a missing witness row proves nothing.
 inline Evidence WithoutWitness(Evidence evidence) {
   const size_t at = evidence.rfind(kWitnessWritten);
   if (at != Evidence::npos) evidence.erase(at, kWitnessWritten.size());

@@ -1,4 +1,4 @@
-// How a gid is written in SQL, per database, and read back from listings.
+// Encodes gids for each database's SQL, and decodes them from listings.
 #pragma once
 
 #include <optional>
@@ -18,8 +18,8 @@ std::string XaLiteral(const Gid& gid);
 // PostgreSQL: the quoted literal 'assent:gtrid:bqual'. Gids hold no character that needs escaping.
 std::string PostgresLiteral(const Gid& gid);
 
-// A row of XA RECOVER: format id, the two lengths, and the joined bytes. Nothing unless it is
-// exactly a gid of ours (any cluster, any resource).
+// Decodes a row of XA RECOVER: format id, the two lengths, and the concatenated bytes. Returns
+// nullopt unless it is a valid Assent gid, of any cluster and resource.
 std::optional<Gid> GidFromXaRecover(int64_t format_id, size_t gtrid_bytes, size_t bqual_bytes,
                                     std::string_view data);
 
