@@ -26,15 +26,15 @@ FinishAnswer NotSent(const SqlError& error, const std::string& what) {
           .no_effect = true};
 }
 
-// Refused for want of a privilege. A connection keeps those that it began with, so that only
-// another one can feel the GRANT.
+// Refused for lack of a privilege. A connection keeps the privileges of its login, so only a new
+// one sees the GRANT.
 FinishAnswer Denied(const std::string& remedy) {
   FinishAnswer answer = NotSent(Finish::kRefused, remedy);
   answer.session_lost = true;
   return answer;
 }
 
-// Nothing: this is the server that prepared the branch, as far as anybody knows.
+// Returns nullopt if the evidence names this server, or no server.
 std::optional<FinishAnswer> UnlessThere(const FinishTools& tools, const VoteEvidence& evidence) {
   if (evidence.server.empty()) return std::nullopt;
   auto here = tools.identity.ReadEvidence(tools.connection);
@@ -53,7 +53,7 @@ std::string KillOf(const Preparer& preparer) {
 FinishAnswer CloseAgentSession(const FinishTools& tools, const VoteEvidence& evidence) {
   if (auto elsewhere = UnlessThere(tools, evidence)) return *std::move(elsewhere);
   const std::string kill = KillOf(*evidence.preparer);
-  // Its user is the agent's own, for which no privilege is needed.
+  // The session belongs to the agent's own user, so KILL needs no privilege.
   auto error = tools.connection.Run(kill);
   if (error && error->number != kErNoSuchThread) return NotSent(*error, kill);
   return NotSent(Finish::kTransient,
@@ -87,7 +87,8 @@ std::optional<FinishAnswer> CloseAppSession(const FinishTools& tools, const Gid&
   }
   auto error = KillOrCallRds(connection, KillTarget::kConnection, id);
   if (error && error->number == kErNoSuchThread && !is_there) {
-    // KILL searches the list that the process list shows, unfiltered. The grace begins here.
+    // KILL searches the unfiltered process list, so the session is gone. The grace period starts
+    // now.
     tools.memory.Change(
         gid, [](Remembered& branch) { branch.gone_since = std::chrono::steady_clock::now(); });
     return NotSent(Finish::kTransient, kSettling);

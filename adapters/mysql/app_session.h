@@ -1,10 +1,11 @@
-// Closing the session of an application, so that its prepared branch can be ended by another.
+// Closes an application's session, so that another session can finish its prepared branch.
 //
-// On a server that ties a prepared branch to its session, the branch of a session that was *reset*
-// (COM_RESET_CONNECTION or COM_CHANGE_USER, as connection pools do) can be committed from
-// elsewhere: the answer is OK, the branch leaves XA RECOVER, and nothing is committed (MariaDB
-// 10.11). The connection id outlives the reset, and closing that connection makes the commit real.
-// So an agent ends an app-held branch only after the session is gone, never before.
+// On a server that keeps a prepared branch attached to its session, the branch of a session that
+// was *reset* (COM_RESET_CONNECTION or COM_CHANGE_USER, as connection pools do) accepts a commit
+// from another session: the reply is OK, the branch leaves XA RECOVER, and nothing is committed
+// (MariaDB 10.11). The connection id survives the reset, and the commit takes effect if that
+// connection is closed first. An agent therefore finishes an app-held branch only after its session
+// has ended.
 #pragma once
 
 #include <optional>
@@ -14,14 +15,14 @@
 
 namespace assent::adapters::mysql {
 
-// For a branch that the server lists, of a session of this start of the server, which the process
-// list shows or not. Nothing: no session that it names is there. Otherwise the answer to give
-// meanwhile. A session that has ended needs no privilege.
+// For a listed branch whose session belongs to the server's current run. `is_there`: the process
+// list shows that session. Returns nullopt if no session named by the evidence exists; otherwise
+// the answer to give for now. No privilege is needed if the session has ended.
 std::optional<FinishAnswer> CloseAppSession(const FinishTools& tools, const Gid& gid,
                                             const VoteEvidence& evidence, bool is_there);
 
-// The same for a branch of an agent's whose session is there and has not ended it: the agent's host
-// may have vanished. The answer to give meanwhile.
+// The same for an agent-held branch whose session still exists and has not finished it: that
+// agent's host may have vanished. Returns the answer to give for now.
 FinishAnswer CloseAgentSession(const FinishTools& tools, const VoteEvidence& evidence);
 
 }  // namespace assent::adapters::mysql

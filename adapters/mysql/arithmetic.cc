@@ -26,13 +26,13 @@ bool IsOperator(const Token& token) {
          OneOf(token, {"DIV", "MOD"});
 }
 
-// Functions that compute with this argument (counted from 0), whatever is around them.
+// Functions that use this argument (counted from 0) as a number, in any context.
 bool Computes(const Token& function, size_t argument) {
   if (OneOf(function, {"ABS", "SIGN", "SUM", "CEIL", "CEILING", "FLOOR", "MOD"})) return true;
   return argument == 0 && OneOf(function, {"ROUND", "TRUNCATE"});
 }
 
-// Functions that pass this argument on as it is.
+// Functions that return this argument unchanged.
 bool PassesOn(const Token& function, size_t argument) {
   if (OneOf(function, {"COALESCE", "IFNULL", "NVL", "GREATEST", "LEAST", "MIN", "MAX"})) {
     return true;
@@ -40,7 +40,7 @@ bool PassesOn(const Token& function, size_t argument) {
   return argument > 0 && OneOf(function, {"IF", "NVL2"});
 }
 
-// Words before a parenthesis that only groups.
+// Keywords after which a parenthesis groups an expression, and is not a function call.
 bool BeginsExpression(const Token& token) {
   return OneOf(token, {"SELECT", "DISTINCT", "WHERE", "HAVING", "ON", "AND", "OR", "XOR", "NOT",
                        "SET", "BY", "CASE", "WHEN", "THEN", "ELSE", "RETURN", "DIV"});
@@ -49,7 +49,7 @@ bool BeginsExpression(const Token& token) {
 class Places {
  public:
   explicit Places(std::string_view sql) {
-    tokens_.emplace_back();  // An end on either side.
+    tokens_.emplace_back();  // A sentinel at each end.
     for (Lexer lexer(sql);;) {
       tokens_.push_back(lexer.Next());
       if (tokens_.back().kind == Token::Kind::kEnd) break;
@@ -71,7 +71,7 @@ class Places {
     size_t last;
   };
 
-  // Goes outwards for as long as the value is only passed on.
+  // Widens the span for as long as the enclosing expression passes the value through.
   Place Of(Span span) const {
     while (true) {
       const Token& left = tokens_[span.first - 1];
@@ -105,7 +105,7 @@ class Places {
     return right.Is("/") && !left.Is("/") ? Place::kDividend : Place::kOperand;
   }
 
-  // Whether what it is added to, on either side, is an INTERVAL.
+  // Whether the other operand, on either side, is an INTERVAL.
   bool IsInterval(const Span& span) const {
     if (tokens_[span.last + 2 < tokens_.size() ? span.last + 2 : span.last].IsWord("INTERVAL")) {
       return true;

@@ -34,7 +34,7 @@ unsigned WholeSeconds(milliseconds time) {
 
 bool IsSocket(const ConnectOptions& options) { return options.host.starts_with('/'); }
 
-// A directory means the socket of Debian's name in it.
+// A directory stands for the socket in it with Debian's default name.
 std::string SocketOf(const ConnectOptions& options) {
   std::error_code ignored;
   return options.host +
@@ -61,7 +61,7 @@ std::string UrlParameter(const ConnectOptions& options, const std::string& name)
   return found == options.parameters.end() ? "" : found->second;
 }
 
-// For people.
+// For messages.
 std::string AddressOf(const ConnectOptions& options) {
   if (IsSocket(options)) return "unix://" + SocketOf(options);
   std::string host = HostOf(options);
@@ -69,16 +69,16 @@ std::string AddressOf(const ConnectOptions& options) {
   return "tcp://" + host + ":" + std::to_string(PortOf(options));
 }
 
-// How long the server may say nothing.
+// The timeout for reads and writes on the socket.
 milliseconds PatienceOf(const ConnectOptions& options, Purpose purpose) {
   if (purpose == Purpose::kFinish) return options.finish_timeout;
-  // The server ends statements at statement_timeout (see work_session.cc); one that answers nothing
-  // so much later is not there any more.
+  // The server ends statements at statement_timeout (see session_timeouts.cc). A server that is
+  // still silent finish_timeout later is presumed dead.
   if (options.statement_timeout > milliseconds(0)) {
     return options.statement_timeout + options.finish_timeout;
   }
-  // No transaction lives longer (TransactionService.Begin), and so no statement. A host that
-  // vanished without a word must not hold a session for ever.
+  // No transaction, and so no statement, lasts longer (TransactionService.Begin). A host that
+  // vanishes silently must not block a session forever.
   constexpr milliseconds kTransactionMax = std::chrono::hours(1);
   return kTransactionMax + options.finish_timeout;
 }
@@ -101,8 +101,8 @@ WorkError OpenError(const SqlError& error, const std::string& where) {
 
 std::string_view View(const MARIADB_CONST_STRING* text) { return {text->str, text->length}; }
 
-// The library calls it for every answer that says how the session has changed: with the name and
-// the value of a variable, or with one text.
+// The library's callback for each reported change of session state. It receives either the name and
+// value of a variable, or one string.
 void NoteChange(void* data, enum_mariadb_status_info info, ...) {
   if (info != SESSION_TRACK_TYPE) return;
   Tracked& tracked = *static_cast<Tracked*>(data);
@@ -123,7 +123,7 @@ void NoteChange(void* data, enum_mariadb_status_info info, ...) {
   } else if (type == SESSION_TRACK_GTIDS) {  // MySQL.
     tracked.gtid = first;
   } else if (type == SESSION_TRACK_TRANSACTION_STATE) {
-    // A letter for each thing that the transaction has done, and '_' for what it has not.
+    // One letter for each kind of access that the transaction has made, and '_' for the others.
     tracked.may_write_for_good = first.find('w') != std::string_view::npos;
   } else if (type == SESSION_TRACK_STATE_CHANGE || type == SESSION_TRACK_SCHEMA) {
     tracked.changed = true;
@@ -155,7 +155,7 @@ void Connection::Close::operator()(st_mysql* handle) const { mysql_close(handle)
 Connection::~Connection() { statements_.Clear(); }
 
 std::optional<SqlError> Connection::Connect(Purpose purpose, Tls tls) {
-  static std::once_flag once;  // The library wants this before there are threads.
+  static std::once_flag once;  // The library must be initialized before concurrent use.
   std::call_once(once, [] { mysql_library_init(0, nullptr, nullptr); });
   handle_.reset(mysql_init(nullptr));
   MYSQL* handle = handle_.get();
@@ -166,14 +166,14 @@ std::optional<SqlError> Connection::Connect(Purpose purpose, Tls tls) {
   const unsigned connect_seconds = WholeSeconds(options_.connect_timeout);
   const unsigned silence_seconds = WholeSeconds(PatienceOf(options_, purpose));
   mysql_options(handle, MYSQL_SET_CHARSET_NAME, "utf8mb4");
-  // A silent new session would lose the branch of the old one.
+  // An automatic reconnect would silently lose the old session's branch.
   mysql_options(handle, MYSQL_OPT_RECONNECT, &no);
   // LOAD DATA LOCAL would read files of this machine; the library allows it by default.
   mysql_options(handle, MYSQL_OPT_LOCAL_INFILE, &off);
   mysql_options(handle, MYSQL_OPT_CONNECT_TIMEOUT, &connect_seconds);
   mysql_options(handle, MYSQL_OPT_READ_TIMEOUT, &silence_seconds);
   mysql_options(handle, MYSQL_OPT_WRITE_TIMEOUT, &silence_seconds);
-  // Said in full, since the defaults of the library change with its versions.
+  // Set explicitly, because the library's defaults differ between versions.
   mysql_options(handle, MYSQL_OPT_SSL_ENFORCE, tls == Tls::kOff ? &no : &yes);
   mysql_options(handle, MYSQL_OPT_SSL_VERIFY_SERVER_CERT, tls == Tls::kVerified ? &yes : &no);
   if (tls == Tls::kVerified) mysql_options(handle, MYSQL_OPT_SSL_CA, options_.tls_ca_file.c_str());
@@ -188,7 +188,7 @@ std::optional<SqlError> Connection::Connect(Purpose purpose, Tls tls) {
 
   // Count the rows that a statement matched, as PostgreSQL does, not those that it altered.
   unsigned long flags = CLIENT_FOUND_ROWS | CLIENT_MULTI_RESULTS;
-  // For QueryEach. No text of a user's gets to a finish session.
+  // For QueryEach. A finish session never runs application SQL.
   if (purpose == Purpose::kFinish) flags |= CLIENT_MULTI_STATEMENTS;
   const std::string socket = IsSocket(options_) ? SocketOf(options_) : "";
   const std::string host = HostOf(options_);
@@ -203,8 +203,8 @@ std::optional<SqlError> Connection::Connect(Purpose purpose, Tls tls) {
   return ErrorOf(handle);
 }
 
-// Without a CA nothing can be verified, but whoever only listens can still be kept out: over a
-// network with TLS where the server has it, on this machine where the server insists.
+// Without a CA the server can't be verified, but TLS still prevents passive eavesdropping. Use it
+// for a remote server that offers it, and for a local server that requires it.
 std::optional<SqlError> Connection::ConnectAsTheServerLikes(Purpose purpose) {
   const std::string mode = UrlParameter(options_, "sslmode");
   if (mode == "disable") return Connect(purpose, Tls::kOff);
@@ -214,16 +214,16 @@ std::optional<SqlError> Connection::ConnectAsTheServerLikes(Purpose purpose) {
   auto first = Connect(purpose, near ? Tls::kOff : Tls::kIfOffered);
   if (!first) return std::nullopt;
   const bool offered = (handle_->server_capabilities & CLIENT_SSL) != 0;
-  // A user may be required to come by TLS, and is denied access without a word of why.
+  // If the account requires TLS, the server denies access without giving that reason.
   const bool asks_for_tls =
       near && offered && (first->number == kErTlsWanted || first->number == kErAccessDenied);
-  // A server so old that no version of TLS is common to both.
+  // The server is so old that it shares no TLS version with the library.
   const bool has_none_in_common = !near && first->number == kErTlsFailed;
   if (!asks_for_tls && !has_none_in_common) return first;
   auto second = Connect(purpose, near ? Tls::kIfOffered : Tls::kOff);
   if (!second || second->number == first->number) return second;
   if (has_none_in_common) std::swap(first, second);
-  // `first` came without TLS, `second` with it.
+  // `first` is the error without TLS, `second` the one with it.
   first->message += "; and with TLS: " + TextOf(*second);
   return first;
 }
@@ -320,7 +320,7 @@ void Connection::Touch() {
   if (mysql_errno(handle) != 0) (void)Failed();
 }
 
-// A server says nothing unasked but that it ends the session.
+// The only unsolicited message from a server is that it is closing the session.
 bool Connection::HasEnded() {
   MYSQL* handle = Idle();
   if (handle == nullptr) return true;
@@ -352,8 +352,8 @@ SqlError Connection::Failed(st_mysql_stmt* statement) {
 
 st_mysql* Connection::Idle() {
   if (purpose_ == Purpose::kFinish && superseded()) lost_ = true;
-  // After a failed write, as of closing a statement, the library has freed its buffers, and some of
-  // its functions would still use them.
+  // After a failed write, as when closing a statement, the library has freed its buffers, and some
+  // of its functions would still use them.
   if (socket() < 0) lost_ = true;
   if (std::exchange(posted_, false) && !lost_) {
     if (mysql_read_query_result(handle_.get()) != 0) {
@@ -394,7 +394,7 @@ std::optional<SqlError> Connection::Renew() {
   if (mysql_change_user(handle, options_.user.c_str(), password.c_str(),
                         options_.database.empty() ? nullptr : options_.database.c_str()) != 0) {
     SqlError error = Failed();
-    lost_ = true;  // Whose session it is now can't be told.
+    lost_ = true;  // The session's user is now unknown.
     return error;
   }
   if (auto error = SetNames()) return error;

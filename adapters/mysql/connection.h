@@ -1,9 +1,9 @@
-// One connection to MySQL or MariaDB: opening with every safe option, running SQL of our own, and
-// turning what the client library says into values.
+// One connection to MySQL or MariaDB. It connects with safe options, runs the adapter's own SQL,
+// and converts the client library's results and errors to values.
 //
-// A session that holds a prepared branch is never made as new: on MariaDB that
-// (COM_RESET_CONNECTION and COM_CHANGE_USER) makes XA COMMIT elsewhere answer OK and commit
-// nothing. Once it has ended the branch itself, no harm is left.
+// A session that holds a prepared branch is never reset: on MariaDB, after COM_RESET_CONNECTION or
+// COM_CHANGE_USER, XA COMMIT from another session returns OK and commits nothing. A reset is safe
+// once the session has finished the branch itself.
 #pragma once
 
 #include <functional>
@@ -26,89 +26,87 @@ struct st_mysql;  // MYSQL
 namespace assent::adapters::mysql {
 
 enum class Purpose {
-  kWork,    // Statements may take as long as statement_timeout says.
-  kFinish,  // Every answer must come within finish_timeout, or the session is lost.
+  kWork,    // Statements are limited by statement_timeout.
+  kFinish,  // Every reply must arrive within finish_timeout, or the session is lost.
 };
 
-// The name of a database, a role, and so on, as statements take it.
+// Quotes an identifier, such as the name of a database or a role.
 std::string Quoted(const std::string& name);
 
-// Text of a small internal result; nothing for NULL.
+// A row of a small internal result, as text; nullopt for NULL.
 using Row = std::vector<std::optional<std::string>>;
 
-// What the server has told of its session by itself, if it was asked to (session_track_*).
+// Session state that the server reports if tracking is enabled (session_track_*).
 struct Tracked {
   bool changed = false;  // Settings, the default database, user variables, temporary tables, ...
-  bool foreign_text = false;        // Texts travel in another character set than UTF-8 now.
-  bool may_write_for_good = false;  // The transaction has locked a table to write that no rollback
-                                    // takes back.
-  std::string gtid;                 // Of what this session wrote last to the binary log.
+  bool foreign_text = false;        // The session's character set is no longer UTF-8.
+  bool may_write_for_good = false;  // The transaction has write-locked a non-transactional table.
+  std::string gtid;                 // Of this session's last write to the binary log.
 };
 
 // Not thread-safe: one thread at a time.
 class Connection {
  public:
-  // Connects, with TLS where the server asks for it or the network lies between, and reads the
-  // facts. The error always carries session_lost: there is no session.
+  // Connects, with TLS if the server requires it or is remote, and reads the ServerFacts. An error
+  // always has session_lost.
   static std::variant<std::unique_ptr<Connection>, WorkError> Open(const ConnectOptions& options,
                                                                    Purpose purpose);
   ~Connection();
   Connection(const Connection&) = delete;
   Connection& operator=(const Connection&) = delete;
 
-  // One statement of ours, in the text protocol: XA is refused in the binary one by MySQL.
+  // Runs one internal statement in the text protocol: MySQL refuses XA in the binary protocol.
   std::optional<SqlError> Run(const std::string& sql);
   std::variant<std::vector<Row>, SqlError> Query(const std::string& sql);
 
   // Checks the statement's tables and privileges without running it.
   std::optional<SqlError> Check(const std::string& sql);
 
-  // Prepares a statement of anybody's, for EXECUTE `name`. MySQL does not accept this form.
+  // Prepares any statement for EXECUTE `name`. MySQL does not accept this form.
   std::optional<SqlError> PrepareAs(const std::string& name, const std::string& sql);
   void Deallocate(const std::string& name);
-  // For a query that every branch needs: prepares it, unless it is prepared, or that does not pay.
+  // Prepares a query that every branch needs, unless it is already prepared or caching is off.
   void KeepPrepared(const std::string& name, const std::string& sql);
-  // The text that runs such a query.
+  // The SQL that runs such a query: EXECUTE `name` if it is prepared, otherwise `sql`.
   std::string ExecuteOr(const std::string& name, const std::string& sql) const;
   // Releases all named and cached statements, and keeps none from now on.
   void StopKeeping();
   bool keeps_statements() const { return keeps_statements_; }
 
-  // Several queries in one round trip, on connections of Purpose::kFinish. They run in order up to
-  // the first that fails: as many answers as ran, and only the last can be an error.
+  // Runs several queries in one round trip, on connections of Purpose::kFinish. They run in order
+  // until one fails. Returns a result for each query that ran; only the last can be an error.
   std::vector<std::variant<std::vector<Row>, SqlError>> QueryEach(
       const std::vector<std::string>& queries);
 
-  // Sends a query and does not wait for its answer, which the next call reads first. TakePosted has
-  // it then; nothing if none was sent since, or it failed.
+  // Sends a query without waiting for its result, which the next call reads first. TakePosted then
+  // returns it; nullopt if no query was posted since, or it failed.
   void Post(const std::string& sql);
   std::optional<std::vector<Row>> TakePosted();
 
-  // Makes the session as new: its settings, variables, locks, temporary tables and prepared
-  // statements are gone. (A role may stay, and init_connect does not run.)
+  // Resets the session: drops its settings, variables, locks, temporary tables and prepared
+  // statements. (A role may remain, and init_connect does not run.)
   std::optional<SqlError> Renew();
   // Sets the character set and the collation with which a session starts.
   std::optional<SqlError> SetNames();
 
-  // The library's own connection, with nothing under way; null after a loss.
+  // The library's handle, with no query pending; null if the connection is lost.
   st_mysql* Idle();
-  // What the library says went wrong there; it marks the connection lost where it means that.
+  // The library's last error. Marks the connection lost if the error implies that.
   SqlError Failed();
   SqlError Failed(st_mysql_stmt* statement);
 
   StatementCache& statements() { return statements_; }
   Tracked& tracked() { return tracked_; }
 
-  // Cancels the statement that runs, over a new connection. From any thread. Best effort.
+  // Cancels the running statement, over a new connection. Thread-safe. Best effort.
   void KillQuery() const;
 
   // Restarts the server's idle timer, and changes nothing that SQL can observe in the session.
   void Touch();
-  // Whether the server has ended this idle session meanwhile; it is marked lost then.
+  // Whether the server has closed this idle session. If so, it is marked lost.
   bool HasEnded();
-  // After a loss every call fails at once: nothing here reconnects.
-  // A finish connection is also lost at its next call once it is superseded: that server's word
-  // counts no more.
+  // Once the connection is lost, every call fails at once: it never reconnects. A superseded finish
+  // connection becomes lost at its next call, because its server is no longer authoritative.
   bool lost() const { return lost_; }
   // A newer connection to the same address has reached another server.
   bool superseded() const;
@@ -126,8 +124,8 @@ class Connection {
   };
   enum class Tls {
     kOff,
-    kIfOffered,  // Not verified: whoever only listens learns nothing.
-    kVerified,   // By the CA and the name of the host.
+    kIfOffered,  // Not verified: protects only against passive eavesdropping.
+    kVerified,   // Against the CA and the host name.
   };
 
   Connection(const ConnectOptions& options, Purpose purpose)
@@ -135,13 +133,13 @@ class Connection {
   std::optional<SqlError> SetUp();  // After the login.
   std::optional<SqlError> Connect(Purpose purpose, Tls tls);
   std::optional<SqlError> ConnectAsTheServerLikes(Purpose purpose);
-  // A host that vanished without a word must not hold a session for ever.
+  // Enables TCP keepalives, so that a host that vanishes silently can't block a session forever.
   void KeepAlive();
-  // Where the server has autocommit off, any look at a table would begin a transaction. Then XA
-  // verbs fail, and what is written outside of branches is lost.
+  // Turns autocommit on. Without it, any table access would begin a transaction: XA statements
+  // would then fail, and writes outside branches would be lost.
   std::optional<SqlError> CommitEachStatement();
   SqlError Noted(SqlError error);
-  // All results of what was sent last.
+  // Reads all results of the last request.
   std::vector<std::variant<std::vector<Row>, SqlError>> ReadAnswers();
 
   const ConnectOptions options_;
@@ -156,7 +154,7 @@ class Connection {
   Login login_;
   Tracked tracked_;
   bool lost_ = false;
-  bool posted_ = false;  // Its answer has not been read.
+  bool posted_ = false;  // The result of Post has not been read.
   std::optional<std::vector<Row>> posted_answer_;
 };
 

@@ -1,17 +1,18 @@
-// Whether a prepared branch of MariaDB has really left the session that prepared it.
+// Determines whether a prepared MariaDB branch is really detached from the session that prepared
+// it.
 //
-// MariaDB 10.11 has a gap between closing a session and being rid of it (met in 1 of some 300
-// closes; in the source, trans_xa_detach comes first and InnoDB's close_connection later). In the
-// gap XA COMMIT from another session answers OK and removes the branch from XA RECOVER, but InnoDB
-// commits nothing: the row keeps its old value and its lock until the server restarts, and then the
-// branch is listed as prepared again. XA ROLLBACK does likewise. So nothing is sent before the
-// session has left the process list, and kGrace after that. Nobody waits for it here: the caller
-// hears kTransient and asks again, so that the time of many branches passes at once.
+// MariaDB 10.11 has a race window while it closes a session (seen in 1 of about 300 closes; in the
+// source, trans_xa_detach precedes InnoDB's close_connection). In that window, XA COMMIT from
+// another session returns OK and removes the branch from XA RECOVER, but InnoDB commits nothing:
+// the row keeps its old value and its lock until the server restarts, and then the branch is listed
+// as prepared again. XA ROLLBACK behaves alike. So neither is sent until kGrace after the session
+// has left the process list. The adapter does not sleep: the caller receives kTransient and
+// retries, so that the grace periods of many branches overlap.
 //
-// The process list lets go some microseconds before InnoDB does, hence the grace: no proof, but
-// the only known witness that does no harm. SHOW ENGINE INNODB STATUS would tell exactly, and
-// crashes the server now and then when a session is just closing (10.11.19, signal 11, 1 of some
-// 3,000 tries); INNODB_TRX is cached.
+// The session leaves the process list some microseconds before InnoDB releases it, hence the grace
+// period. This is not a proof, but it is the only known indicator that is safe to read. SHOW ENGINE
+// INNODB STATUS would be exact, but occasionally crashes the server while a session is closing
+// (10.11.19, signal 11, 1 of about 3,000 tries); INNODB_TRX is cached.
 #pragma once
 
 #include <chrono>
@@ -26,8 +27,8 @@ inline constexpr char kSettling[] =
     "not sent yet: the session that prepared the branch has just ended, and the server may still "
     "be closing it";
 
-// The connection that prepared a branch. Connection ids begin anew with the server, hence its start
-// (ServerFacts::server_started).
+// The connection that prepared a branch. Connection ids restart with the server, so this includes
+// the server's start time (ServerFacts::server_started).
 struct Preparer {
   uint64_t connection_id = 0;
   int64_t server_started = 0;
@@ -35,11 +36,11 @@ struct Preparer {
   bool operator==(const Preparer&) const = default;
 };
 
-// True if the server has surely started, or has taken over, since `age` ago, so that no connection
-// id from before then means anything any more.
+// True if the server has certainly started, or taken over, within the last `age`, so that older
+// connection ids are meaningless.
 bool StartedWithin(const ServerFacts& facts, std::chrono::milliseconds age);
 
-// True if the server that `preparer` was a session of has ended since; none of its sessions lives.
+// True if the server run to which `preparer` belonged has ended, and with it all its sessions.
 bool IsOfEarlierStart(const ServerFacts& facts, const Preparer& preparer);
 
 }  // namespace assent::adapters::mysql

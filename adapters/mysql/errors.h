@@ -8,7 +8,7 @@
 
 namespace assent::adapters::mysql {
 
-// The numbers that callers ask about by name.
+// The error numbers that callers test for.
 inline constexpr int kErNoSuchThread = 1094;
 inline constexpr int kErKillDenied = 1095;
 inline constexpr int kErTableAccessDenied = 1142;
@@ -30,12 +30,12 @@ enum class Flavour { kMysql, kMariadb };
 
 // An error as the server or the client library reported it.
 struct SqlError {
-  int number = 0;  // 0: the client library refused by itself, or something was thrown.
+  int number = 0;  // 0: a client-side error, or an exception.
   std::string state;
   std::string message;
 };
 
-// What the server answers to a statement that was cancelled.
+// The server's error for a cancelled statement.
 inline SqlError Interrupted() {
   return {.number = kErQueryInterrupted,
           .state = "70100",
@@ -47,7 +47,7 @@ std::string CodeOf(const SqlError& error);
 // "Unknown table (1146/42S02)".
 std::string TextOf(const SqlError& error);
 
-// The connection is of no more use.
+// The connection is no longer usable.
 bool MeansConnectionLost(const SqlError& error);
 
 // The server as a whole is read-only, as opposed to the transaction.
@@ -60,12 +60,12 @@ bool MeansLockWaitExpired(const SqlError& error);
 // innodb_rollback_on_timeout a lock time-out does that too.
 bool EndsBranch(const SqlError& error, bool rollback_on_timeout);
 
-// Why a statement, or a verb before the vote, failed.
+// Why a statement, or an XA operation before the vote, failed.
 Cause CauseOf(const SqlError& error);
 WorkError ToWorkError(const SqlError& error, std::string what);
 
-// What an error of XA COMMIT or XA ROLLBACK on a prepared branch means. Nothing for XAER_NOTA and
-// XAER_RMERR: those are questions, answered in finish.h.
+// Classifies an error of XA COMMIT or XA ROLLBACK on a prepared branch. Returns nullopt for
+// XAER_NOTA and XAER_RMERR, which need further checks (finish.h).
 std::optional<FinishAnswer> ClassifyFinish(Flavour flavour, Decision decision,
                                            const SqlError& error);
 

@@ -39,7 +39,7 @@ Status ReadClockAndCount(Connection& connection, Examination* to) {
   const std::string now = std::get<std::vector<Row>>(clock).at(0)[0].value_or("0");
   to->clock_ahead = ClockAhead(std::chrono::milliseconds(std::atoll(now.c_str())), before, after);
   auto listed = connection.Query("XA RECOVER");
-  // Refused: the probe has said so.
+  // If it is refused, the probe has already reported that.
   if (const auto* rows = std::get_if<std::vector<Row>>(&listed)) to->prepared_now = rows->size();
   return Ok();
 }
@@ -86,7 +86,7 @@ void AddUserVariables(Connection& connection, const std::string& user, ProbeRepo
        .sql = {GrantSql(connection, user, "SELECT ON " + table)}});
 }
 
-// Only where a prepared branch stays tied to its session do agents have to close sessions.
+// Agents need to kill sessions only if a prepared branch stays attached to its session.
 void AddRights(Connection& connection, const std::string& user, ProbeReport* report) {
   if (connection.facts().detaches_on_prepare) return;
   RightsReader reader;
@@ -124,12 +124,12 @@ void AddSightOfLocks(Connection& connection, const std::string& user, ProbeRepor
   }
 }
 
-// Until the server is rid of the session that prepared it, where that matters (detached.h). False:
-// it stays.
+// If branches stay attached, waits until the server has released the preparing session
+// (detached.h). Returns false if that session still exists, or the query fails.
 bool WaitDetached(Connection& connection, uint64_t preparer, std::chrono::milliseconds timeout) {
   if (connection.facts().detaches_on_prepare) return true;
   const auto until = steady_clock::now() + timeout;
-  // Users see their own sessions, whatever their rights.
+  // Users see their own sessions without any privilege.
   const std::string look =
       "SELECT id FROM information_schema.processlist WHERE id = " + std::to_string(preparer);
   while (true) {

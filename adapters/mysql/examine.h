@@ -1,4 +1,4 @@
-// Tries a MySQL or MariaDB for real.
+// Tests a live MySQL or MariaDB server.
 #pragma once
 
 #include <memory>
@@ -10,8 +10,8 @@
 
 namespace assent::adapters::mysql {
 
-// See ResourceManager::Examine. On a connection of Purpose::kFinish, opened with these options;
-// their time limits are those of one step. `refused`: why the connection has no default database.
+// See ResourceManager::Examine. `connection` has Purpose::kFinish and was opened with `options`,
+// whose timeouts apply to each step. `refused`: why the connection has no default database.
 Result<Examination> Examine(std::unique_ptr<Connection> connection, Succession& succession,
                             const ConnectOptions& options, const std::optional<WorkError>& refused);
 

@@ -23,8 +23,8 @@ using Rows = std::variant<std::vector<Row>, SqlError>;
 using std::chrono::steady_clock;
 
 constexpr char kNotSent[] = "not sent: ";
-// How long a prepared branch may be held by a session of an agent before that is closed: the host
-// of that agent may have vanished, and the server would wait for hours.
+// How long an agent's session may hold a prepared branch before it is killed: that agent's host may
+// have vanished, and the server would wait for hours.
 constexpr std::chrono::seconds kHeldMax{10};
 
 FinishAnswer Unanswered(const SqlError& error, const std::string& what) {
@@ -44,13 +44,13 @@ FinishAnswer Lose(Connection& connection, FinishAnswer answer) {
   return answer;
 }
 
-// Nothing: this is the primary.
+// Returns nullopt if this is the primary.
 std::optional<FinishAnswer> UnlessPrimary(const Why& why, const std::string& consequence) {
   if (IsPrimary(why)) return std::nullopt;
   if (const auto* error = std::get_if<SqlError>(&why)) {
     return Unanswered(*error, "checking whether this is the primary");
   }
-  // After a switch-over the next connection may lead to the new one.
+  // After a switchover, the next connection may reach the new primary.
   return FinishAnswer{.finish = Finish::kTransient,
                       .detail = consequence + *std::get<std::optional<std::string>>(why),
                       .session_lost = true};
@@ -58,8 +58,8 @@ std::optional<FinishAnswer> UnlessPrimary(const Why& why, const std::string& con
 
 constexpr char kProvesNothing[] = "not listed here, but that proves nothing: ";
 
-// Nothing: what is missing here counts, since this server prepared the branch, or has taken over
-// with it.
+// Returns nullopt if an absence on this server is evidence, because the server prepared the branch
+// or has taken over with it.
 std::optional<FinishAnswer> UnlessRightServer(const FinishTools& tools, Decision decision,
                                               const VoteEvidence& evidence) {
   if (evidence.server.empty()) return std::nullopt;
@@ -93,7 +93,7 @@ std::optional<FinishAnswer> UnlessRightServer(const FinishTools& tools, Decision
   return answer;
 }
 
-// Nothing: the row that the branch may have written can't tell.
+// Returns nullopt if the witness row is inconclusive.
 std::optional<FinishAnswer> JudgeByWitness(const std::variant<Ending, SqlError>& asked,
                                            Decision decision) {
   if (const auto* error = std::get_if<SqlError>(&asked)) {
@@ -119,7 +119,7 @@ std::optional<FinishAnswer> JudgeByWitness(const std::variant<Ending, SqlError>&
   return std::nullopt;
 }
 
-// By what can be asked of the server. Nothing: it can't tell.
+// Derives the outcome from queries to the server. Returns nullopt if they are inconclusive.
 std::optional<FinishAnswer> JudgeByServer(const FinishTools& tools, const FinishRequest& request,
                                           const VoteEvidence& evidence) {
   if (auto answer = UnlessPrimary(WhyNotPrimary(tools.connection), kProvesNothing)) return answer;
@@ -130,8 +130,8 @@ std::optional<FinishAnswer> JudgeByServer(const FinishTools& tools, const Finish
   return JudgeByWitness(asked, request.decision);
 }
 
-// The server does not list the branch. That is settled by the server, then by evidence; when both
-// are silent the branch is a hazard. `unidentified` is that of the listing.
+// Determines the outcome of an unlisted branch from the server, and then from the evidence. If both
+// are inconclusive, the branch is a hazard. `unidentified` is that of the listing.
 FinishAnswer JudgeAbsence(const FinishTools& tools, const FinishRequest& request,
                           const std::string& unidentified, FinishAnswer answer) {
   if (request.decision == Decision::kCommit && !unidentified.empty()) {
@@ -169,7 +169,7 @@ FinishAnswer JudgeAbsence(const FinishTools& tools, const FinishRequest& request
     }
   } else {
     if (evidence.server.empty()) {
-      // Nobody ever saw it prepared, so nothing is missing.
+      // It was never seen prepared, so its absence is expected.
       answer.detail = "not listed, and no vote shows that it was ever prepared";
       return answer;
     }
@@ -195,7 +195,7 @@ std::string KnownLocalName(const FinishTools& tools, const FinishRequest& reques
   return tools.options.promoted_names->NameOf(request.gid);
 }
 
-// XAER_NOTA and XAER_RMERR are questions: is the branch listed all the same?
+// XAER_NOTA and XAER_RMERR are inconclusive: the branch may still be listed.
 FinishAnswer JudgeByListing(const FinishTools& tools, const FinishRequest& request,
                             const SqlError& error, const Listing& listing) {
   const bool failed = error.number == kErXaRmerr;
@@ -212,15 +212,15 @@ FinishAnswer JudgeByListing(const FinishTools& tools, const FinishRequest& reque
     answer.detail = error.message + "; the branch is still prepared";
     return answer;
   }
-  // MariaDB, and MySQL with detach off: it belongs to a session that is still open, or to one that
-  // closed some milliseconds ago and is not quite gone.
+  // MariaDB, and MySQL with detach off: it is attached to a session that is still open, or that
+  // closed some milliseconds ago and is not yet fully released.
   answer.detail =
       "listed as prepared but attached to another session; it can be finished there, or as soon as "
       "that session is closed (find it in information_schema.innodb_trx, and use KILL CONNECTION)";
   return answer;
 }
 
-// Nothing: the server is rid of a session that was gone by then.
+// Returns nullopt once the grace period since the session's end has passed.
 std::optional<FinishAnswer> UnlessSettled(steady_clock::time_point gone_since) {
   if (steady_clock::now() >= gone_since + kGrace) return std::nullopt;
   return FinishAnswer{.finish = Finish::kTransient, .detail = kSettling};
@@ -234,8 +234,8 @@ bool IsHeldForLong(FinishMemory& memory, const Gid& gid) {
   return now - memory.Of(gid).held_since.value_or(now) >= kHeldMax;
 }
 
-// On a server that ties branches to sessions. Nothing: the session that prepared this one is gone
-// and has settled, so that a verb from here takes effect.
+// For servers that keep branches attached to sessions. Returns nullopt if the preparing session has
+// ended and its grace period has passed, so that a statement from this session takes effect.
 std::optional<FinishAnswer> UnlessDetached(const FinishTools& tools, const FinishRequest& request) {
   const VoteEvidence evidence = ParseEvidence(request.evidence);
   const ServerFacts& facts = tools.connection.facts();
@@ -244,7 +244,7 @@ std::optional<FinishAnswer> UnlessDetached(const FinishTools& tools, const Finis
   FinishAnswer answer{.finish = Finish::kTransient};
   steady_clock::time_point gone_since = steady_clock::now();
   if (evidence.holder != Holder::kAgent || evidence.preparer) {
-    // Without a session to ask for: 0 is no connection's number.
+    // If the session is unknown, use 0, which no connection has.
     const uint64_t preparer = evidence.preparer ? evidence.preparer->connection_id : 0;
     const bool must_list = evidence.holder != Holder::kAgent;
     auto looked = tools.watch.Look(tools.connection, request.gid, preparer, must_list);
@@ -253,7 +253,7 @@ std::optional<FinishAnswer> UnlessDetached(const FinishTools& tools, const Finis
     }
     const auto& seen = std::get<ServerWatch::Seen>(looked);
     if (evidence.holder != Holder::kAgent) {
-      // Nobody's session is closed for a branch that is not there.
+      // Never kill a session for a branch that is not listed.
       if (!seen.listed) return JudgeAbsence(tools, request, seen.unidentified, std::move(answer));
       if (auto closing = CloseAppSession(tools, request.gid, evidence, !seen.gone_since))
         return closing;
@@ -272,7 +272,8 @@ std::optional<FinishAnswer> UnlessDetached(const FinishTools& tools, const Finis
   return UnlessSettled(gone_since);
 }
 
-// The answer to give instead of sending the verb from a session that did not prepare the branch.
+// For a session that did not prepare the branch: the result to return instead of sending the
+// statement, if it must not be sent yet.
 std::optional<FinishAnswer> WhyNotYet(const FinishTools& tools, const FinishRequest& request) {
   const auto gone_since = tools.memory.Of(request.gid).gone_since;
   if (gone_since) {
@@ -280,7 +281,8 @@ std::optional<FinishAnswer> WhyNotYet(const FinishTools& tools, const FinishRequ
   }
   const Why why = tools.watch.WhyNotPrimaryNow(tools.connection);
   if (auto answer = UnlessPrimary(why, kNotSent)) return answer;
-  // It may have been prepared before the server was set so, or by a session that was not.
+  // Even with detach on, the branch may have been prepared before that was set, or by a session
+  // that had it off.
   const bool tied = ParseEvidence(request.evidence).preparer.has_value();
   if (tools.connection.facts().detaches_on_prepare && !tied) return std::nullopt;
   return UnlessDetached(tools, request);
@@ -295,13 +297,13 @@ std::string VerbOf(const FinishRequest& request) {
               : LocalXaLiteral(request.local_name, request.gid.bqual.resource));
 }
 
-// What is to be known later of a verb that was sent. `lost`: with the connection, perhaps before it
-// was carried out.
+// Records a sent statement for judging a later absence. `lost`: the connection was lost, possibly
+// before the statement ran.
 void NoteSent(FinishMemory& memory, const FinishRequest& request, const SqlError* error,
               bool lost) {
   const bool failed = error != nullptr && error->number == kErXaRmerr;
   if (request.decision == Decision::kAbort) {
-    // Nothing but a rollback can come of it, failed or not.
+    // Even if it failed, the only possible effect is a rollback.
     if (error == nullptr || lost || failed) {
       memory.Change(request.gid, [](Remembered& branch) { branch.rollback_sent = true; });
     }
@@ -332,8 +334,8 @@ FinishAnswer ConfirmDone(const FinishTools& tools, const FinishRequest& request)
   return JudgeByWitness(row, request.decision).value_or(done);
 }
 
-// `error`: what the server said to the verb; nothing: that it is done.
-// If the branch turns out to be promoted, the verb is sent again with its local name.
+// `error` is the server's reply to the statement; nullopt means success. If the branch turns out to
+// be promoted, the statement is sent again with its local name.
 FinishAnswer AnswerTo(const FinishTools& tools, FinishRequest& request,
                       const std::optional<SqlError>& error) {
   if (!error) return ConfirmDone(tools, request);
@@ -393,7 +395,7 @@ std::vector<FinishAnswer> FinishBranches(const FinishTools& tools,
     known[i] = WhyNotYet(tools, requests[i]);
     if (known[i]) {
       known[i]->no_effect = true;
-      // No primary any more: nothing is sent there, whatever was seen a moment ago.
+      // The server is no longer the primary: send nothing, even if earlier checks passed.
       if (known[i]->session_lost) connection.MarkLost();
       continue;
     }
@@ -401,8 +403,8 @@ std::vector<FinishAnswer> FinishBranches(const FinishTools& tools,
     verbs.push_back(OnlyWhereWritable(connection.facts(), VerbOf(requests[i])));
   }
   if (!verbs.empty() && connection.Idle() != nullptr) {
-    // In order, up to the first that fails: those behind it were not carried out, and are sent by
-    // themselves. A connection that is lost may have lost any of the answers.
+    // They run in order until one fails. The rest did not run, and are sent individually. If the
+    // connection is lost, any of the replies may have been lost.
     std::vector<Rows> answers = connection.QueryEach(verbs);
     const auto* failed = std::get_if<SqlError>(&answers.back());
     const std::optional<SqlError> error = failed == nullptr ? std::nullopt : std::optional(*failed);
@@ -425,14 +427,15 @@ std::vector<FinishAnswer> FinishBranches(const FinishTools& tools,
 FinishAnswer FinishOwn(Connection& connection, FinishMemory& memory, const FinishRequest& request) {
   FinishAnswer answer{.finish = Finish::kDone};
   std::optional<FinishAnswer> read_only;
-  if (connection.facts().flavour == Flavour::kMysql) {  // MariaDB is told within the verb.
+  if (connection.facts().flavour == Flavour::kMysql) {  // MariaDB checks within the statement.
     read_only = UnlessPrimary(WhyReadOnly(connection), kNotSent);
   }
   if (read_only) {
     answer = *std::move(read_only);
     answer.no_effect = true;
   } else if (connection.HasEnded()) {
-    // Somebody may have ended the branch with it: that we were about to commit it proves nothing.
+    // Another party may have ended both session and branch, so the intent to commit must not count
+    // as evidence.
     answer = {.finish = Finish::kTransient,
               .detail = std::string(kNotSent) + "the session that prepared the branch has ended",
               .session_lost = true,
@@ -455,7 +458,7 @@ FinishAnswer FinishOwn(Connection& connection, FinishMemory& memory, const Finis
 std::optional<SqlError> EndTrial(Connection& connection, const std::string& trial) {
   auto error =
       connection.Run(OnlyWhereWritable(connection.facts(), "XA ROLLBACK " + XaTrialLiteral(trial)));
-  // MariaDB says so of a branch without any work, once its session is gone.
+  // MariaDB returns this for a branch without any work once its session has ended.
   if (error && error->number == kErXaRbrollback) return std::nullopt;
   return error;
 }

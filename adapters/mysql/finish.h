@@ -1,4 +1,4 @@
-// Ending a prepared branch, and what it means when the server does not know it.
+// Finishes prepared branches, and determines the outcome of those that the server does not know.
 #pragma once
 
 #include <optional>
@@ -23,7 +23,7 @@ struct FinishRequest {
   std::string local_name{};  // Of a promoted branch. FinishBranch sets it.
 };
 
-// What a finish session finishes with.
+// The state of a finish session that these functions use.
 struct FinishTools {
   Connection& connection;  // Of Purpose::kFinish.
   IdentityReader& identity;
@@ -33,20 +33,21 @@ struct FinishTools {
   const ConnectOptions& options;
 };
 
-// Sends XA COMMIT or XA ROLLBACK, never ONE PHASE, and classifies the answer. Sent only on a
-// writable primary and, where a branch stays tied to its session, only after that is gone: the
-// answer is kTransient until then. An answer with session_lost has marked the connection lost.
+// Sends XA COMMIT or XA ROLLBACK, never ONE PHASE, and classifies the result. It is sent only to a
+// writable primary and, if branches stay attached to their sessions, only after the session has
+// ended: until then the result is kTransient. With session_lost, the connection has been marked
+// lost.
 FinishAnswer FinishBranch(const FinishTools& tools, FinishRequest request);
 
-// The same for several, whose verbs travel together. The answers in order.
+// The same for several branches, whose statements are sent together. The results are in order.
 std::vector<FinishAnswer> FinishBranches(const FinishTools& tools,
                                          std::vector<FinishRequest> requests);
 
-// The same on the session that prepared the branch and still holds it. Whatever this can't settle
-// is kTransient, for a finish session to find out.
+// The same on the session that prepared the branch and still holds it. An inconclusive result is
+// kTransient, and is left to a finish session.
 FinishAnswer FinishOwn(Connection& connection, FinishMemory& memory, const FinishRequest& request);
 
-// Rolls a trial back, whose session must be gone where that matters (detached.h).
+// Rolls back a trial. If branches stay attached, its session must have ended (detached.h).
 std::optional<SqlError> EndTrial(Connection& connection, const std::string& trial);
 
 }  // namespace assent::adapters::mysql

@@ -1,5 +1,5 @@
-// What all sessions of a resource remember together: of their server, and of the branches that they
-// end. In memory: after a restart of the agent only its journal and the server tell.
+// State that all sessions of a resource share about their server and the branches that they finish.
+// It is not persistent: after a restart the agent has only its journal and the server.
 #pragma once
 
 #include <chrono>
@@ -15,18 +15,18 @@
 namespace assent::adapters::mysql {
 
 struct Remembered {
-  // We sent its rollback, and the answer was OK or was lost with the connection: when the branch is
-  // absent later, it was rolled back by us. MariaDB has no other trace of it, and without this a
-  // lost answer, or a repeat, would be a hazard. (For commits the agent's journal says WILL.)
+  // We sent its rollback, and the reply was OK or was lost with the connection, so a later absence
+  // means that we rolled it back. MariaDB keeps no other record; without this, a lost reply or a
+  // repeated request would be a hazard. (For commits, the agent's journal has WILL.)
   bool rollback_sent = false;
-  // The server failed its commit with XAER_RMERR, and may have rolled it back: that we were about
-  // to commit it proves nothing any more.
+  // The server failed its commit with XAER_RMERR, and may have rolled it back. The intent to commit
+  // (WILL) then no longer proves the commit.
   bool commit_failed = false;
-  // We sent its commit, and the answer was lost with the connection.
+  // We sent its commit, and the reply was lost with the connection.
   bool commit_unheard = false;
   // When its session was first seen to be gone (detached.h).
   std::optional<std::chrono::steady_clock::time_point> gone_since;
-  // When a session of an agent was first seen to hold it though it was to be ended from elsewhere.
+  // When it was first seen attached to an agent's session while another session was to finish it.
   std::optional<std::chrono::steady_clock::time_point> held_since;
 };
 

@@ -97,7 +97,7 @@ void MysqlFinishSession::EndTrials(std::vector<std::string> listed) {
     return !IsTrialOf(trial, options_.cluster, options_.resource);
   });
   for (const std::string& trial : left_trials_.Due(listed, std::chrono::steady_clock::now())) {
-    (void)EndTrial(*connection_, trial);  // In vain: it is listed again, and its turn comes.
+    (void)EndTrial(*connection_, trial);  // After a failure it stays listed, and is retried.
   }
 }
 
@@ -109,7 +109,7 @@ Result<std::vector<PreparedBranch>> MysqlFinishSession::Recover() {
       why != nullptr && why->has_value() && options_.current_server != nullptr) {
     options_.current_server->NoteDemotion();
   }
-  // Asked after the listing: a primary may have become read-only at any time before it.
+  // Checked after the listing: a primary may have become read-only at any time before it.
   if (Status primary = Proven(listing.why_not_primary); !primary.ok()) return primary;
   auto evidence = identity_.ReadEvidence(*connection_);
   if (!evidence.ok()) return evidence.status();
@@ -118,8 +118,8 @@ Result<std::vector<PreparedBranch>> MysqlFinishSession::Recover() {
   DeleteCommittedNames(*connection_);
   KeepOurs(&listing.gids);
   NoteListing(listing.gids);
-  // To end a branch MariaDB goes through all transactions (trx_get_trx_by_xid in trx0trx.cc), which
-  // was measured to be faster in the order in which they began than in that of its listing.
+  // To finish a branch, MariaDB scans all transactions (trx_get_trx_by_xid in trx0trx.cc). That was
+  // measured to be faster in the order in which they began than in the order of its listing.
   std::ranges::sort(listing.gids);
   std::vector<PreparedBranch> branches;
   for (Gid& gid : listing.gids) {
@@ -162,7 +162,7 @@ Result<std::vector<PrepareAnswer>> MysqlFinishSession::LookUp(
     }
     votes.back().stamp = StampAt(facts, options_, LastOf(facts.server_uuid, listing.executed));
   }
-  // Only the applications have heard the GTIDs of these branches.
+  // Only the applications have received the GTIDs of these branches.
   memory_->succession.Executed(facts, listing.executed);
   if (std::any_of(votes.begin(), votes.end(),
                   [](const PrepareAnswer& vote) { return vote.error.session_lost; })) {

@@ -22,18 +22,17 @@ class MysqlFinishSession final : public FinishSession {
 
   FinishAnswer Commit(const Gid& gid, const Evidence& evidence, JournalWord journal) override;
   FinishAnswer Rollback(const Gid& gid, const Evidence& evidence) override;
-  // Each verb tells MariaDB to do nothing if it is read-only; MySQL is asked once before all of
-  // them.
+  // On MariaDB each statement checks read_only itself; on MySQL one check precedes the batch.
   size_t TakesAtOnce() const override {
     return connection_->facts().flavour == Flavour::kMariadb ? 64 : 16;
   }
   std::vector<FinishAnswer> FinishAll(const std::vector<FinishOrder>& orders) override;
   Result<std::vector<PreparedBranch>> Recover() override;
-  // One round trip for any number of branches, and some more at the first of a connection.
+  // One round trip for any number of branches, plus a few in a connection's first call.
   Result<std::vector<PrepareAnswer>> LookUp(const std::vector<AppHeldBranch>& branches) override;
   Evidence SessionEvidence(const AppHeldBranch& branch) override;
-  // Roles own no branches here. For the empty role, the agent's own: PERMISSION_DENIED if it could
-  // not close the session that a branch is tied to. Only a new session sees a GRANT.
+  // Roles own no branches here. For the empty role, meaning the agent's user: PERMISSION_DENIED if
+  // it could not kill the session to which a branch is attached. Only a new session sees a GRANT.
   Status CheckRole(const std::string& role) override;
   bool SeesProbeFinding() const override;
   Status Forget(const std::vector<Gid>& gids) override;
@@ -51,7 +50,7 @@ class MysqlFinishSession final : public FinishSession {
   void KeepOurs(std::vector<Gid>* gids) const;
   void NoteListing(const std::vector<Gid>& prepared) const;
   ServerFacts FactsFor(const Gid& gid) const;
-  // Rolls back what an examination left behind.
+  // Rolls back the trials that an examination has abandoned.
   void EndTrials(std::vector<std::string> listed);
 
   const ConnectOptions options_;  // Before identity_, which refers to it.
@@ -63,8 +62,9 @@ class MysqlFinishSession final : public FinishSession {
   DetachedHolders detached_holders_;
   LeftTrials left_trials_;
   WitnessReader witnesses_;
-  bool owes_end_ = false;                       // Unforgotten has read all, and not said so yet.
-  const std::shared_ptr<FinishMemory> memory_;  // Of the resource, whichever lives longer.
+  bool owes_end_ = false;  // Unforgotten has read all rows, but not yet reported the end.
+  // Shared with the resource; either may outlive the other.
+  const std::shared_ptr<FinishMemory> memory_;
 };
 
 }  // namespace assent::adapters::mysql

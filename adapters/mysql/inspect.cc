@@ -32,7 +32,8 @@ constexpr char kSessions[] =
     "SELECT id, user, state, LEFT(info, 500), time FROM information_schema.processlist";
 constexpr char kHistory[] =
     "SELECT `count` FROM information_schema.innodb_metrics WHERE name = 'trx_rseg_history_len'";
-// Prepared ones without a session among them; so is, rarely, what the server itself rolls back.
+// Includes prepared transactions without a session and, rarely, one that the server itself is
+// rolling back.
 constexpr char kTransactions[] =
     "SELECT trx_id, trx_mysql_thread_id, trx_rows_locked FROM information_schema.innodb_trx"
     " WHERE trx_state <> 'ROLLING BACK'";
@@ -45,7 +46,7 @@ constexpr char kWaitsOfMariadb[] =
     " JOIN information_schema.innodb_trx r ON r.trx_id = w.requesting_trx_id"
     " LEFT JOIN information_schema.innodb_locks l ON l.lock_id = w.blocking_lock_id LIMIT 1000";
 
-// `with_locks` adds the table and the mode, which take another privilege.
+// `with_locks` adds the table and the mode, which need another privilege.
 std::string WaitsOfMysql(bool with_locks) {
   return Concat(
       {"SELECT w.blocking_engine_transaction_id, r.trx_mysql_thread_id,"
@@ -74,10 +75,10 @@ struct Wait {
   std::string holder;  // Transaction.
   uint64_t session = 0;
   std::chrono::seconds waiting{};
-  HeldLock lock;  // What it waits for.
+  HeldLock lock;  // The lock that it waits for.
 };
 
-// One look at the server.
+// One sample of the server's state.
 struct Server {
   std::map<uint64_t, Session> sessions;
   uint64_t history = 0;
@@ -159,9 +160,9 @@ WaitingSession WaitingOf(const Server& server, uint64_t id, std::chrono::millise
   return one;
 }
 
-// What the transactions hold and who waits for them. ALTER TABLE waits for the lock of a table's
-// description, whose holder neither server names without further settings, and keeps others
-// waiting behind it.
+// Reports the transactions' locks and the sessions that wait for them. ALTER TABLE waits for a
+// metadata lock, whose holder neither server shows without further settings, and blocks other
+// sessions behind it.
 void Harm(const Server& server, const std::vector<const Transaction*>& transactions,
           Inspection* to) {
   std::unordered_set<std::string> ids;
@@ -193,7 +194,7 @@ void Harm(const Server& server, const std::vector<const Transaction*>& transacti
   to->uncleaned = server.history;
 }
 
-// True: the row that the branch may have written tells.
+// Returns true if the witness row determines the branch's state.
 bool TellByWitness(const std::variant<Ending, SqlError>& asked, Inspection* to) {
   const auto* ending = std::get_if<Ending>(&asked);
   if (ending == nullptr || *ending == Ending::kUnknown) return false;
@@ -274,7 +275,7 @@ Result<std::vector<Inspection>> Inspect(Connection& connection, const ConnectOpt
     for (const Transaction& one : server.transactions) {
       if (one.session == 0) detached.push_back(&one);
     }
-    // There may be thousands, and what they hold is the same for each.
+    // Computed once: there may be thousands, and the same locks are reported for each.
     Inspection of_detached{.found = Found::kPrepared, .evidence = "listed as prepared"};
     of_detached.untold = server.untold;
     of_detached.among = static_cast<uint32_t>(std::max<size_t>(1, detached.size()));

@@ -1,9 +1,9 @@
-// What MySQL and MariaDB tell an operator of prepared branches: how they ended, their locks, who
-// waits.
+// Inspects prepared branches on MySQL and MariaDB for an operator: their outcomes, their locks and
+// the sessions that wait for them.
 //
-// InnoDB lists transactions without their xid. One whose session is open is found by the number of
-// that session. Of the others, which have none, it can't be told which is which: they are shown
-// together (Inspection::among). Never SHOW ENGINE INNODB STATUS: see detached.h.
+// InnoDB lists transactions without their xid. One with an open session is found by the session's
+// id. Those without a session can't be told apart, and are shown together (Inspection::among).
+// Never run SHOW ENGINE INNODB STATUS: see detached.h.
 #pragma once
 
 #include <vector>

@@ -16,7 +16,7 @@ enum class KillTarget : uint8_t {
 };
 
 // kErKillDenied: the target exists, and this user may not end it. kErNoSuchThread and
-// kErNoSuchQuery are reported to every user, whoever owned the target.
+// kErNoSuchQuery are reported to every user, regardless of the target's owner.
 std::optional<SqlError> KillOrCallRds(Connection& connection, KillTarget target, uint64_t id);
 
 // Whether mysql.rds_kill exists and this user may call it. Ends no session.

@@ -10,12 +10,12 @@
 namespace assent::adapters::mysql {
 namespace {
 
-// Named locks and the last id are given back by asking.
+// The query itself releases named locks and clears LAST_INSERT_ID.
 constexpr char kGiveBack[] = "SELECT RELEASE_ALL_LOCKS(), LAST_INSERT_ID(0), CURRENT_ROLE()";
-constexpr char kOneRow[] = " LIMIT 1";  // Whatever sql_select_limit is.
+constexpr char kOneRow[] = " LIMIT 1";  // Overrides sql_select_limit.
 
-// Its last column is 0 where no user variable was left. MySQL needs the privilege to read that
-// table, and to be 8.0.16; without the performance schema the table is empty.
+// The last column is 0 if no user variable is left. MySQL needs version 8.0.16 and the privilege to
+// read that table; without the performance schema the table is empty.
 std::string QuestionFor(const ServerFacts& facts) {
   return std::string(kGiveBack) + ", " +
          (facts.flavour == Flavour::kMariadb
@@ -26,7 +26,7 @@ std::string QuestionFor(const ServerFacts& facts) {
          kOneRow;
 }
 
-// What the server is to tell of the session, the GTID of each prepared branch among it.
+// Enables session tracking, including the GTID of each prepared branch.
 std::string TrackingOn(const ServerFacts& facts) {
   const std::string all =
       ", session_track_state_change=ON, session_track_transaction_info='STATE', "
@@ -37,9 +37,9 @@ std::string TrackingOn(const ServerFacts& facts) {
 
 constexpr char kQuestionName[] = "assent_leftovers";
 
-constexpr size_t kRole = 2;  // The column that has it.
+constexpr size_t kRole = 2;  // The column of CURRENT_ROLE().
 
-// How many locks there were does not matter: they are given back.
+// The number of locks does not matter, because the query has released them.
 void ForgetLocks(std::vector<Row>* answer) {
   if (!answer->empty()) answer->front().front() = "0";
 }
@@ -51,7 +51,8 @@ std::optional<SqlError> Leftovers::Learn(Connection& connection) {
   settings_ = timeouts + TrackingOn(connection.facts());
   question_ = QuestionFor(connection.facts());
   if (auto error = connection.Run(settings_)) {
-    // Servers of old, and proxies, don't know them all: there each session is made as new.
+    // Old servers and proxies don't support all of these. There the session is reset after every
+    // branch.
     if (connection.lost()) return error;
     settings_ = timeouts;
     question_.clear();
@@ -76,7 +77,7 @@ std::optional<SqlError> Leftovers::Learn(Connection& connection) {
 
 void Leftovers::NoteStatement(const std::string& sql) {
   used_ = true;
-  // Sequences remember what they gave this session (LASTVAL).
+  // A session remembers the last value that it took from each sequence (LASTVAL).
   changed_unseen_ = changed_unseen_ || FirstWord(sql) == "CALL" || Mentions(sql, "nextval") ||
                     Mentions(sql, "next value") || Mentions(sql, "setval");
 }
@@ -134,8 +135,9 @@ std::variant<std::optional<std::string>, SqlError> WrittenForGood(Connection& co
                    [](const Row& row) { return row.at(1) == "1196"; })) {
     return std::nullopt;
   }
-  // It may have been a temporary table, which nobody misses. Those are a change of the session, and
-  // if there was one, only tables that have been written to since are meant.
+  // The write may have been to a temporary table, which is harmless. Creating one changes the
+  // session's state; in that case, consider only tables that were updated since the statement
+  // began.
   std::string since;
   if (connection.tracked().changed && connection.facts().flavour == Flavour::kMariadb) {
     since = " AND update_time >= NOW() - INTERVAL " + std::to_string(took.count() + 2) + " SECOND";

@@ -1,9 +1,10 @@
-// What a branch leaves behind in its session, and in tables that no rollback takes back.
+// Detects the state that a branch leaves in its session, and its writes to non-transactional
+// tables.
 //
-// The server tells by itself that settings, the default database, temporary tables and such have
-// changed (session_track_state_change), but not of user variables that are set within an
-// expression, of a role, or of the last id. One query asks for those. It is sent when a branch is
-// over, and its answer is read when the next begins: nobody waits for it.
+// The server reports changes to settings, the default database, temporary tables and the like
+// (session_track_state_change), but not to user variables that are set within an expression, the
+// role, or LAST_INSERT_ID. One query checks those. It is sent when a branch ends, and its result is
+// read when the next begins, so no caller waits for it.
 #pragma once
 
 #include <chrono>
@@ -18,33 +19,33 @@ namespace assent::adapters::mysql {
 
 class Leftovers {
  public:
-  // Right after connecting: puts the settings in force under which the session serves, and finds
-  // out what this server tells.
+  // Call right after connecting. Applies the session's settings, and determines which state this
+  // server reports.
   std::optional<SqlError> Learn(Connection& connection);
 
-  // Of each statement: some changes nobody reports.
+  // Call for each statement: the server does not report some changes.
   void NoteStatement(const std::string& sql);
-  // Right after a branch: gives back named locks and the last id, and asks for the rest.
+  // Call right after a branch. Releases named locks, clears LAST_INSERT_ID, and queries the rest.
   void AfterBranch(Connection& connection);
-  // Before the next: makes the session as new unless nothing was left. *renewed: it did.
-  // After an error the session must be replaced.
+  // Call before the next branch. Resets the session unless it is clean, and sets *renewed if it
+  // did. After an error the session must be replaced.
   std::optional<SqlError> BeforeBranch(Connection& connection, bool* renewed);
 
  private:
   std::string settings_;
-  std::string question_;             // Empty: this server has no answer, or not for this user.
-  std::vector<Row> clean_;           // Its answer in a new session.
+  std::string question_;    // Empty if the server does not support the query for this user.
+  std::vector<Row> clean_;  // Its result in a new session.
   std::optional<std::string> role_;  // CURRENT_ROLE() at login.
   bool used_ = false;
   bool changed_unseen_ = false;
 };
 
-// Asks the server to take back nothing, so that it warns if something can't be taken back.
+// Runs an empty rollback to a savepoint, so that the server warns of non-transactional writes.
 std::optional<SqlError> RollBackNothing(Connection& connection);
 
-// Right after a rollback: names what the statement before it, which took so long, has written to a
-// table that no rollback takes back, with its engine; nothing if it has not, though the server
-// thought that it might.
+// Call right after a rollback. Names the non-transactional tables, with their engines, that the
+// statement `sql`, which ran for `took`, has written to. Returns nullopt if it wrote to none,
+// although the server reported that it might.
 std::variant<std::optional<std::string>, SqlError> WrittenForGood(Connection& connection,
                                                                   const std::string& sql,
                                                                   std::chrono::seconds took);

@@ -1,7 +1,7 @@
-// Reads SQL as MySQL and MariaDB do, word by word. Pure.
+// Tokenizes SQL as MySQL and MariaDB do. Pure.
 //
-// Only the server knows the session's sql_mode, which may change what a quotation mark or a
-// backslash means. So nothing that must be right may hang on this alone.
+// Only the server knows the session's sql_mode, which can change the meaning of a quotation mark or
+// a backslash. Correctness must therefore never depend on this lexer alone.
 #pragma once
 
 #include <string>
@@ -17,7 +17,7 @@ struct Token {
     kText,         // In 'quotes' or "double quotes".
     kNumber,       // 12, 1.5e-3, 0x1F
     kPlaceholder,  // ?
-    kSign,         // Any other character; "->", "->>" and ":=" are one.
+    kSign,         // Any other character; "->", "->>" and ":=" are single tokens.
   };
   Kind kind = Kind::kEnd;
   std::string_view text;
@@ -35,7 +35,7 @@ class Lexer {
   explicit Lexer(std::string_view sql, bool backslash_escapes = true)
       : rest_(sql), backslash_escapes_(backslash_escapes) {}
   Token Next();
-  // What has not been read.
+  // The unread input.
   std::string_view rest() const { return rest_; }
 
  private:

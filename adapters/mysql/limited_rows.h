@@ -1,4 +1,4 @@
-// Result sets that are held in full, as long as together they keep to the limits of Execute.
+// Buffers result sets, as long as their total stays within the limits of Execute.
 #pragma once
 
 #include <cstddef>
@@ -16,7 +16,7 @@ class LimitedRows final : public RowSink {
   bool Columns(std::vector<Column> columns) override;
   bool Row(std::vector<Value> values) override;
 
-  // What is wrong, and the remedy; empty if the result is within the limits.
+  // The exceeded limit and the remedy; empty if the result is within the limits.
   const std::string& too_large() const { return too_large_; }
   ResultSet Take() { return sets_.empty() ? ResultSet{} : std::move(sets_.front()); }
   std::vector<ResultSet> TakeAll() { return std::move(sets_); }

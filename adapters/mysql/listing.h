@@ -20,9 +20,9 @@ struct Listing {
   std::set<std::string> promoted;  // The local names of all promoted branches of this resource.
   // Describes a promoted branch whose gid is unknown. Any unlisted gid may be that branch.
   std::string unidentified;
-  std::vector<std::string> trials;  // As adapters/common/trial.h writes them.
+  std::vector<std::string> trials;  // In the format of adapters/common/trial.h.
   // ---- Set only by ListAndProve ----
-  std::string executed;  // As ExecutedQuestion has it, with the GTIDs of these branches.
+  std::string executed;  // The result of ExecutedQuestion; includes the GTIDs of these branches.
   Why why_not_primary;
 };
 
@@ -30,12 +30,12 @@ std::variant<Listing, SqlError> ListPrepared(Connection& connection);
 // Runs ListPrepared and then WhyNotPrimary, in one round trip unless a branch is promoted.
 std::variant<Listing, SqlError> ListAndProve(Connection& connection);
 
-// The gid in a row of XA RECOVER, or nothing if it is not known to be one of Assent's.
+// The gid in a row of XA RECOVER, or nullopt if it is not known to be one of Assent's.
 std::optional<Gid> GidOfListed(const Row& row, const ConnectOptions& options);
 
 // The status for a listing that failed.
 Status WhyNotListed(const SqlError& error, const std::string& user);
-// UNAVAILABLE unless this is a writable primary, as far as can be seen.
+// UNAVAILABLE unless the checks found a writable primary.
 Status Proven(const Why& why_not_primary);
 
 }  // namespace assent::adapters::mysql

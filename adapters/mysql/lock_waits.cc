@@ -16,16 +16,18 @@ namespace {
 
 using branch::LockWait;
 
-// For each who waits: all who hold the lock, and of those before it in the queue the one with the
-// most before itself. Either server would join the tables in an order that takes seconds.
+// For each waiter: all holders of the lock, and of the waiters ahead of it in the queue, the one
+// that has the most ahead of itself. Without STRAIGHT_JOIN, either server picks a join order that
+// takes seconds.
 //
 // MariaDB gives the id 0 to all transactions that have written nothing. If several of them have
-// locks, nobody can tell whose is meant, and such waits are left out.
+// locks, the id is ambiguous, and such waits are omitted.
 //
-// A transaction without a session that is rolling back is no prepared branch, and is left out too.
+// A transaction without a session that is rolling back is not a prepared branch, and is omitted
+// too.
 //
-// `waits` has one row for each pair of transactions and pair of their locks, `number` tells the
-// statements of session r apart.
+// `waits` has one row for each pair of transactions and pair of their locks. `number` distinguishes
+// the statements of session r.
 std::string LockWaitsSql(const std::string& waits, const std::string& number,
                          const std::string& and_join) {
   return "WITH l AS (" + waits +
@@ -47,9 +49,10 @@ std::string LockWaitsSql(const std::string& waits, const std::string& number,
          std::to_string(FinishSession::kLockWaitsMax);
 }
 
-// A statement waits for one lock at a time, and never twice for the same: a lock is kept until its
-// transaction ends. The number of the statement is what KILL QUERY ID takes. Locks of a transaction
-// on one row have one name, so who holds one there and waits for a stronger one is listed twice.
+// A statement waits for one lock at a time, and never twice for the same one, because a lock is
+// kept until its transaction ends. The statement's number is the argument of KILL QUERY ID. All
+// locks of a transaction on one row share an id, so a holder that waits for a stronger lock there
+// is listed twice.
 std::string LockWaitsOfMariadb() {
   return LockWaitsSql(
       "SELECT requesting_trx_id AS waiter, requested_lock_id AS wanted, blocking_trx_id AS holder,"
@@ -58,9 +61,9 @@ std::string LockWaitsOfMariadb() {
       "p.query_id", " JOIN information_schema.processlist p ON p.id = r.id");
 }
 
-// blocking_thread_id is no help: a row that was just inserted has no lock until somebody waits for
-// it, and then that is the thread which has made the lock, for the owner. A prepared branch that
-// has left its session has thread 0 (detached_holders.h).
+// blocking_thread_id is unusable: a newly inserted row has no lock until another session waits for
+// it, and the column then names the waiting thread, which created the lock on the owner's behalf. A
+// prepared branch that is detached from its session has thread 0 (detached_holders.h).
 std::string LockWaitsOfMysql() {
   return LockWaitsSql(
       "SELECT requesting_engine_transaction_id AS waiter, requesting_engine_lock_id AS wanted,"
@@ -79,8 +82,8 @@ Status Told(const SqlError& error, const std::string& user) {
   return Unavailable(TextOf(error));
 }
 
-// Of transactions the servers tell from a copy that they renew only when nobody has read it for
-// 0.1 s. It has the statement that renewed it, if that has a transaction.
+// The servers report transactions from a cache, which they refresh only after it has not been read
+// for 0.1 s. The cache contains the statement that refreshed it, if that runs in a transaction.
 Result<std::vector<Row>> Ask(Connection& connection, const std::string& user) {
   const bool mariadb = connection.facts().flavour == Flavour::kMariadb;
   if (auto error = connection.Run("START TRANSACTION WITH CONSISTENT SNAPSHOT")) {
@@ -107,7 +110,7 @@ Result<std::vector<Row>> Ask(Connection& connection, const std::string& user) {
   return std::get<std::vector<Row>>(std::move(answers.back()));
 }
 
-// Whether this very wait lasts. MySQL.
+// Whether this particular wait still exists. MySQL only.
 std::variant<bool, SqlError> Lasts(Connection& connection, const LockWait& wait) {
   const size_t end = wait.wait.rfind('/');
   const std::string lock = wait.wait.substr(0, end);
@@ -164,7 +167,7 @@ Result<std::vector<LockWait>> ReadLockWaits(Connection& connection, const std::s
 Status EndLockWait(Connection& connection, const LockWait& wait, const std::string& user) {
   const bool mariadb = connection.facts().flavour == Flavour::kMariadb;
   if (!mariadb) {
-    // MySQL knows statements by their session alone, which may have gone on.
+    // MySQL identifies a statement only by its session, which may have moved on to another.
     const auto lasts = Lasts(connection, wait);
     if (const auto* error = std::get_if<SqlError>(&lasts)) return Told(*error, user);
     if (!std::get<bool>(lasts)) return Ok();

@@ -1,4 +1,4 @@
-// Which sessions of MariaDB and MySQL wait for locks of which others.
+// Reads and cancels lock waits between sessions of MariaDB and MySQL.
 #pragma once
 
 #include <vector>

@@ -10,7 +10,7 @@ namespace assent::adapters::mysql {
 namespace {
 
 // The variables that affect results, errors, stored or replicated data, or the adapter itself, in
-// any version of either server. Those that only tune take effect when the session is renewed.
+// any version of either server. Tuning variables take effect when the session is reset.
 constexpr char kWatchedVariables[] =
     "'auto_increment_increment','auto_increment_offset','autocommit','binlog_format',"
     "'binlog_row_image','block_encryption_mode','character_set_collations',"
@@ -53,7 +53,7 @@ std::optional<SqlError> LoginDefaults::BeforeStatement(Connection& connection,
   if (auto* error = std::get_if<SqlError>(&answer)) return std::move(*error);
   const auto& database = std::get<std::vector<Row>>(answer).at(0).at(0);
   if (!database) return std::nullopt;
-  // MariaDB reads nothing anew for a USE of the current database.
+  // MariaDB reloads nothing for a USE of the current database.
   if (auto error = connection.Run("USE information_schema")) return error;
   return connection.Run("USE " + Quoted(*database));
 }

@@ -1,6 +1,6 @@
-// What a session copies from its server at login and never updates: the global variables, the
-// account's global and database privileges and limits, and its default roles. A session is reused
-// only while they are unchanged.
+// The state that a session copies from its server at login and never updates: the global variables,
+// the account's global and database privileges and limits, and its default roles. A session is
+// reused only while they are unchanged.
 #pragma once
 
 #include <optional>
@@ -12,14 +12,14 @@
 
 namespace assent::adapters::mysql {
 
-// Of one session. Not thread-safe.
+// One for each session. Not thread-safe.
 class LoginDefaults {
  public:
   // Right after connecting. `before` is the value of `last` from before the login.
   std::optional<SqlError> Learn(Connection& connection, LastDefaults& last,
                                 const std::string& before);
-  // Before each branch, on a session without leftovers. False also if the server does not answer.
-  // `keep`: the session is likely to ask again before its next reset.
+  // Call before each branch, on a session without leftovers. Also false if the query fails. `keep`:
+  // the session is likely to repeat the check before its next reset.
   bool StillHold(Connection& connection, bool keep);
   // A session also copies the character set of its database. Few statements use it, so it is
   // updated before the first of those in a branch.
@@ -29,7 +29,7 @@ class LoginDefaults {
   std::optional<std::string> Read(Connection& connection) const;
 
   std::vector<std::string> queries_;
-  std::optional<std::string> at_login_;  // Nothing if they can't be read.
+  std::optional<std::string> at_login_;  // Unset if they can't be read.
   bool confirmed_ = false;               // If not, the session serves one branch.
   bool used_ = false;
   bool database_refreshed_ = false;

@@ -30,20 +30,20 @@ std::optional<PrepareAnswer> WhySessionUnknown(const AppHeldBranch& branch, cons
                       "CONNECTION_ID() of the session that prepares, in decimal");
   }
   if (StartedWithin(facts, branch.age)) {
-    // It may be that the branch outlived the session. It may as well be that the application's
-    // driver connected anew without a word and prepared on a session that nobody has named, whose
-    // commit from elsewhere could be an OK without effect. A no costs a retry.
+    // The branch may have outlived the session. But the application's driver may also have
+    // reconnected silently and prepared on an unknown session; a commit from another session could
+    // then return OK without effect. Voting no costs only a retry.
     return VoteNo(Cause::kConnectionLost,
                   ToString(branch.gid) + ": connection_id " + branch.connection_id +
                       " is older than the server's start or switchover, so the preparing session "
                       "is unknown; retry the transaction");
   }
-  // Whoever ends its branch itself may never need the agent for it. (If it does, the answer is
-  // kRefused with the same remedy.)
+  // An application that finishes its own branch may never need the agent for that. (If it does, the
+  // result is kRefused with the same remedy.)
   if (!look.rights_remedy.empty() && !branch.finished_by_app) {
     PrepareAnswer no = VoteNo(Cause::kPermission,
                               ToString(branch.gid) + " could not be ended: " + look.rights_remedy);
-    no.error.session_lost = true;  // A new one feels the GRANT.
+    no.error.session_lost = true;  // Only a new session sees the GRANT.
     return no;
   }
   return std::nullopt;

@@ -1,5 +1,5 @@
-// MySQL and MariaDB behind the door of adapters/resource_manager.h. Start here: sessions are in
-// work_session.cc and finish_session.cc, what an unknown gid means in finish.cc.
+// Implements adapters/resource_manager.h for MySQL and MariaDB. Start here: the sessions are in
+// work_session.cc and finish_session.cc, and the handling of unknown gids is in finish.cc.
 #include <memory>
 #include <utility>
 
@@ -54,7 +54,7 @@ class MysqlResourceManager final : public ResourceManager {
   std::variant<std::unique_ptr<FinishSession>, WorkError> OpenFinishSession() override {
     auto opened = Open();
     if (auto* error = std::get_if<WorkError>(&opened)) return std::move(*error);
-    // No identity is asked for here: a branch that the server lists can be finished without one.
+    // The identity is not read here: a branch that the server lists can be finished without it.
     return std::unique_ptr<FinishSession>(std::make_unique<MysqlFinishSession>(
         options_, std::move(std::get<std::unique_ptr<Connection>>(opened)), memory_));
   }
@@ -151,7 +151,7 @@ class MysqlResourceManager final : public ResourceManager {
   }
 
  private:
-  // For what an operator waits for.
+  // Short timeouts, for calls on which an operator waits.
   ConnectOptions OfOneStep() const {
     ConnectOptions limited = options_;
     limited.connect_timeout = limited.finish_timeout = limited.examine_timeout;

@@ -28,7 +28,7 @@ std::variant<Origin, SqlError> FindOrigin(Connection& connection, IdentityReader
       case Received::kYes:
         return Origin{};
       case Received::kNo:
-        // The resource may have been led to this server by mistake.
+        // The resource's address may lead to this server by mistake.
         if (succession.IsServer(uuid)) {
           return Origin{.kind = Kind::kLost, .detail = prepared};
         }

@@ -1,4 +1,4 @@
-// Where a branch was prepared that this server does not list: whether its absence means anything.
+// Where an unlisted branch was prepared, which determines whether its absence is evidence.
 #pragma once
 
 #include <optional>
@@ -14,17 +14,17 @@ namespace assent::adapters::mysql {
 
 struct Origin {
   enum class Kind {
-    kHere,       // Or this server has taken over with it.
-    kElsewhere,  // As far as anybody can tell: absence proves nothing.
+    kHere,       // On this server, or this server has taken over with it.
+    kElsewhere,  // On another server, as far as is known: absence proves nothing.
     kLost,       // This server has taken over, and never received it.
-    kUnsure,     // This server has taken over, and nobody can tell whether it has received it.
+    kUnsure,     // This server has taken over, and whether it received it is unknown.
   };
   Kind kind = Kind::kHere;
-  std::string detail{};  // Of the others: "it was prepared on ...".
+  std::string detail{};  // Unless kHere: "it was prepared on ...".
 };
 
-// `evidence` names a server. On a server that has proved to be the primary. Its log is read into
-// `log`, unless it is there from an earlier call.
+// `evidence` must name a server, and the connected server must be verified as the primary. Its log
+// state is read into `log`, unless an earlier call has done so.
 std::variant<Origin, SqlError> FindOrigin(Connection& connection, IdentityReader& identity,
                                           const Succession& succession,
                                           const VoteEvidence& evidence,

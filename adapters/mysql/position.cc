@@ -21,7 +21,7 @@ std::string TextAt(const std::vector<Row>& rows, size_t column) {
   return text;
 }
 
-// MySQL 8.4 knows only the second; MariaDB 10.11 and MySQL 8.0 only the first.
+// MySQL 8.4 supports only the second statement; MariaDB 10.11 and MySQL 8.0 only the first.
 std::variant<std::vector<Row>, SqlError> AskForFile(Connection& connection) {
   auto told = connection.Query("SHOW MASTER STATUS");
   const auto* error = std::get_if<SqlError>(&told);
@@ -41,7 +41,7 @@ constexpr char kMariadbLogEnd[] =
 Result<std::string> ReadPosition(Connection& connection) {
   if (Status primary = Proven(WhyNotPrimary(connection)); !primary.ok()) return primary;
   const bool mariadb = connection.facts().flavour == Flavour::kMariadb;
-  // Anybody may read these, and only some users the name of the file.
+  // Every user may read these variables, but the file name needs a privilege.
   auto gtids = connection.Query(std::string("SELECT @@global.log_bin, @@global.") +
                                 (mariadb ? "gtid_binlog_pos" : "gtid_executed"));
   if (const auto* error = std::get_if<SqlError>(&gtids)) return Unavailable(TextOf(*error));

@@ -1,4 +1,4 @@
-// Where the binary log of a server stands.
+// Reads the position of a server's binary log.
 #pragma once
 
 #include <string>

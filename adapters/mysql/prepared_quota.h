@@ -1,5 +1,5 @@
-// All sessions of a server share max_prepared_stmt_count. When a statement finds it used up, the
-// statements that the agent only keeps for later must give way, in all of its sessions.
+// All sessions of a server share max_prepared_stmt_count. When a statement hits that limit, the
+// agent must release the cached statements of all its sessions.
 #pragma once
 
 #include <chrono>
@@ -18,8 +18,8 @@ class PreparedQuota {
   static constexpr uint64_t kLimitMin = 4096;
   static constexpr std::chrono::minutes kScarceFor{5};
 
-  // The session on `socket` is between branches, and keeps statements. False: they are scarce, and
-  // it has to release them.
+  // The session on `socket` is between branches, and caches statements. Returns false if statements
+  // are scarce, and it must release them.
   bool Park(int socket) EXCLUDES(mutex_);
   // Before the socket is used or closed.
   void Unpark(int socket) EXCLUDES(mutex_);

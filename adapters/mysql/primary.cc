@@ -5,7 +5,7 @@
 namespace assent::adapters::mysql {
 namespace {
 
-// Where SHOW REPLICA STATUS of MySQL and SHOW ALL REPLICAS STATUS of MariaDB have their answers.
+// Column indexes in MySQL's SHOW REPLICA STATUS and MariaDB's SHOW ALL REPLICAS STATUS.
 struct ReplicaColumns {
   size_t source;
   size_t io_running;  // "Yes", "Connecting", "Preparing", "No".
@@ -14,8 +14,8 @@ struct ReplicaColumns {
 constexpr ReplicaColumns kOfMysql{.source = 1, .io_running = 10, .sql_running = 11};
 constexpr ReplicaColumns kOfMariadb{.source = 3, .io_running = 12, .sql_running = 13};
 
-// All channels of MySQL (but those of group replication, whose primary has one that runs), and all
-// named connections of MariaDB.
+// All channels of MySQL (except those of group replication, whose primary has a running one), and
+// all named connections of MariaDB.
 std::string ShowReplicas(const ServerFacts& facts) {
   if (facts.flavour == Flavour::kMariadb) return "SHOW ALL REPLICAS STATUS";
   return VersionOf(facts) < Version{8, 0, 22} ? "SHOW SLAVE STATUS" : "SHOW REPLICA STATUS";
@@ -35,7 +35,8 @@ bool IsPrimary(const Why& why) {
 }
 
 std::vector<std::string> PrimaryQuestions(const ServerFacts& facts) {
-  // Everybody may see this count, which leaves out replicas that receive and don't apply.
+  // This count needs no privilege, but omits replication that receives events without applying
+  // them.
   const std::string running = facts.flavour == Flavour::kMariadb
                                   ? ", (SELECT variable_value FROM information_schema.global_status"
                                     " WHERE variable_name = 'SLAVES_RUNNING')"
@@ -56,7 +57,7 @@ Why WhyNotPrimaryBy(const ServerFacts& facts,
   if (!IsOff(Text(switches, 1))) return "this server replicates from another";
   if (answers.size() < 2) return std::nullopt;
   if (const auto* error = std::get_if<SqlError>(&answers[1])) {
-    // Few users have the privilege; read_only and the identity must do then.
+    // Few users have the privilege. Without it, rely on read_only and the identity.
     if (MeansConnectionLost(*error)) return *error;
     return std::nullopt;
   }

@@ -1,5 +1,5 @@
-// Whether a server is the writable primary: the only place where a branch may be ended, and where
-// an absence means anything. Replicas list prepared branches too and carry out XA COMMIT (MySQL
+// Checks whether a server is the writable primary. Only there may a branch be finished, and only
+// there is an absence evidence. Replicas also list prepared branches and execute XA COMMIT (MySQL
 // even when it is read-only); their replication then stops with 1397 at the primary's own XA
 // COMMIT.
 #pragma once
@@ -14,21 +14,20 @@
 
 namespace assent::adapters::mysql {
 
-// A switch as a server writes it: whether it is off. MariaDB 12 knows more kinds of read_only than
-// one (ON, NO_LOCK, NO_LOCK_NO_ADMIN).
+// Whether a server variable's value means off. In MariaDB 12, read_only has several other values
+// (ON, NO_LOCK, NO_LOCK_NO_ADMIN).
 bool IsOff(std::string_view value);
 
-// Why a server is no primary; nothing if it is one as far as can be seen. An error if it can't be
-// asked.
+// Why a server is not the primary; nullopt if it appears to be. An error if it can't be queried.
 using Why = std::variant<std::optional<std::string>, SqlError>;
 
-// Nothing speaks against it.
+// True if no check failed.
 bool IsPrimary(const Why& why);
 
-// The questions, to be sent in this order with Connection::QueryEach, and last: the last of them is
-// refused to users who may not see replication.
+// The queries, to be sent in this order at the end of a Connection::QueryEach: the last one fails
+// for users without the privilege to see replication.
 std::vector<std::string> PrimaryQuestions(const ServerFacts& facts);
-// What their answers mean; fewer than there were questions if one failed. Pure.
+// Interprets their results, which are fewer than the queries if one failed. Pure.
 Why WhyNotPrimaryBy(const ServerFacts& facts,
                     const std::vector<std::variant<std::vector<Row>, SqlError>>& answers);
 
@@ -38,7 +37,7 @@ Why WhyNotPrimary(Connection& connection);
 // The same on a connection of Purpose::kWork, in two round trips.
 Why WhyNotPrimaryForWork(Connection& connection);
 
-// The first half of it, on any connection.
+// Only the read_only check, on any connection.
 Why WhyReadOnly(Connection& connection);
 
 // A step of a compound statement of MariaDB: it fails with 1290 on a read-only server.
@@ -52,8 +51,8 @@ inline constexpr char kFailIfReadOnly[] =
 std::optional<SqlError> RunWhileWritable(Connection& connection,
                                          const std::vector<std::string>& statements);
 
-// `verb`, which the server carries out only while it is writable, and otherwise refuses with 1290.
-// MariaDB alone can be told so in one statement, and refuses by itself for ordinary users only.
+// Wraps `verb` so that the server executes it only while writable, and otherwise fails with 1290.
+// Only MariaDB supports this in one statement; its own check applies only to ordinary users.
 std::string OnlyWhereWritable(const ServerFacts& facts, const std::string& verb);
 
 }  // namespace assent::adapters::mysql

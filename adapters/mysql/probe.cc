@@ -33,7 +33,7 @@ class Prober {
             "set it to 1: otherwise a crash loses branches that were reported as prepared");
       FixWith("1");
     }
-    // The binary log has the last word on prepared branches after a crash.
+    // After a crash, the binary log determines the state of prepared branches.
     if (On("log_bin") && Value("sync_binlog") != "1") {
       Fatal("sync_binlog", "set it to 1: otherwise a crash can lose prepared branches and commits");
       FixWith("1");
@@ -226,7 +226,7 @@ Result<ProbeReport> RunProbe(Connection& connection, IdentityReader& identity,
                                          "a replica stops its replication",
                                .transient = true});
   }
-  if (connection.facts().flavour == Flavour::kMysql) {  // MariaDB tells everybody.
+  if (connection.facts().flavour == Flavour::kMysql) {  // MariaDB shows it to every user.
     auto status = connection.Query(PrimaryQuestions(connection.facts()).back());
     if (const auto* error = std::get_if<SqlError>(&status)) {
       if (connection.lost()) return Lost("SHOW REPLICA STATUS", *error);
@@ -238,7 +238,7 @@ Result<ProbeReport> RunProbe(Connection& connection, IdentityReader& identity,
            .sql = {GrantSql(connection, options.user, "REPLICATION CLIENT ON *.*")}});
     }
   }
-  // Alone and word for word, as ProxySQL answers it by itself.
+  // Send exactly this text on its own, because ProxySQL answers it itself.
   auto id = connection.Query("SELECT CONNECTION_ID()");
   if (auto* error = std::get_if<SqlError>(&id)) return Lost("SELECT CONNECTION_ID()", *error);
   const std::string named = std::get<std::vector<Row>>(id).at(0)[0].value_or("");

@@ -1,4 +1,4 @@
-// The doctor's checks: what must be set, and what had better be.
+// The doctor's checks of required and recommended settings.
 #pragma once
 
 #include "adapters/mysql/connection.h"

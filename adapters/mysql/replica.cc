@@ -15,8 +15,8 @@ namespace assent::adapters {
 namespace mysql {
 namespace {
 
-// Each answers whether the server is read-only, its position, and its history. Everybody may read
-// these variables; MariaDB's are in "GTID System Variables" of its documentation.
+// Each query returns whether the server is read-only, its position, and its history. These
+// variables need no privilege; MariaDB's are in "GTID System Variables" of its documentation.
 struct GtidQuestion {
   const char* of_mariadb;
   const char* of_mysql;
@@ -24,7 +24,7 @@ struct GtidQuestion {
 constexpr GtidQuestion kAskApplied{
     .of_mariadb = "SELECT @@global.read_only, @@global.gtid_slave_pos, ''",
     .of_mysql = "SELECT @@global.read_only, @@global.gtid_executed, ''"};
-// Where no GTIDs are given out any more, old ones may be left: they would never move.
+// A server that no longer assigns GTIDs may still show old ones, which would never advance.
 constexpr GtidQuestion kAskLogged{
     .of_mariadb =
         "SELECT @@global.read_only, IF(@@global.log_bin, @@global.gtid_binlog_pos, ''),"
@@ -33,7 +33,7 @@ constexpr GtidQuestion kAskLogged{
         "SELECT @@global.read_only,"
         " IF(@@global.log_bin AND @@global.gtid_mode = 'ON', @@global.gtid_executed, ''), ''"};
 
-// Asks one server for its position, on a session that is kept.
+// Reads one server's position, on a persistent session.
 class GtidReader {
  public:
   struct Told {
@@ -65,9 +65,9 @@ class GtidReader {
     std::erase(told.place.position, '\n');  // MySQL breaks long sets of GTIDs into lines.
     return told;
   }
-  // The next time its address may lead to another server.
+  // The next connection may reach another server.
   void Close() { connection_.reset(); }
-  Flavour flavour() const { return flavour_; }  // Of the server that has answered last.
+  Flavour flavour() const { return flavour_; }  // Of the server that was connected last.
 
  private:
   ConnectOptions options_;
@@ -83,13 +83,13 @@ class MysqlReplica final : public Replica {
         primary_(std::move(primary), kAskLogged),
         replica_(options_, kAskApplied) {
     options_.connect_timeout = kReplicaPatience;
-    // No vote from here has evidence. Without an identity a session would look for the table that
-    // has one, and might make it on the replica.
+    // No vote on a replica has evidence. Without a configured identity, a session would look for
+    // the identity table, and might create it on the replica.
     options_.identity = "replica";
   }
 
   std::variant<std::unique_ptr<WorkSession>, WorkError> OpenReadSession() override {
-    // Not the resource's memory, which would take this server for the primary's successor.
+    // Not the resource's FinishMemory, which would mistake this server for the primary's successor.
     auto opened = MysqlWorkSession::Open(options_, std::make_shared<FinishMemory>(), sessions_);
     if (auto* error = std::get_if<WorkError>(&opened)) return std::move(*error);
     return std::unique_ptr<WorkSession>(
@@ -118,7 +118,7 @@ class MysqlReplica final : public Replica {
     auto read = primary_.Read();
     if (const auto* error = std::get_if<WorkError>(&read)) return PrimaryHindrance(*error);
     auto& told = std::get<GtidReader::Told>(read);
-    if (told.read_only) {  // After a switch-over it may lag itself.
+    if (told.read_only) {  // After a switchover it may lag itself.
       primary_.Close();
       return PrimaryHindrance({.cause = Cause::kNotPrimary, .detail = "it is read-only"});
     }

@@ -8,7 +8,8 @@
 namespace assent::adapters::mysql {
 namespace {
 
-// Asks by using it: SHOW GRANTS would tell of a privilege that this connection does not have yet.
+// Tests the privilege by using it: SHOW GRANTS would list one that this connection does not have
+// yet.
 std::variant<bool, SqlError> MaySeeSessions(Connection& connection) {
   auto answer = connection.Query("SELECT COUNT(*) FROM information_schema.innodb_cmp");
   auto* error = std::get_if<SqlError>(&answer);

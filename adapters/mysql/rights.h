@@ -1,5 +1,6 @@
-// Whether this user may see and end the sessions of other users. Where a prepared branch stays tied
-// to its session, an agent without these privileges must wait until that session has ended.
+// Whether this user may see and kill the sessions of other users. If a prepared branch stays
+// attached to its session, an agent without these privileges must wait until that session has
+// ended.
 #pragma once
 
 #include <optional>
@@ -11,11 +12,11 @@
 
 namespace assent::adapters::mysql {
 
-// One for each connection; reads once, since a connection keeps the global privileges that it began
-// with: a GRANT is felt by the next one. Not thread-safe.
+// One for each connection. It reads once, because a connection keeps the global privileges of its
+// login: a GRANT affects only later connections. Not thread-safe.
 class RightsReader {
  public:
-  // What is missing, as GRANT writes it ("PROCESS, CONNECTION ADMIN"); empty: nothing is.
+  // The missing privileges in GRANT syntax ("PROCESS, CONNECTION ADMIN"); empty if there are none.
   std::variant<std::string, SqlError> Missing(Connection& connection);
   // Whether the process list is complete. False until Missing has succeeded.
   bool sees_all_sessions() const { return sees_all_sessions_; }
@@ -28,7 +29,7 @@ class RightsReader {
 // Whether rows of SHOW GRANTS allow KILL of other users' sessions. Pure.
 bool AllowsKill(const std::vector<std::string>& grants);
 
-// "GRANT PROCESS ON *.* TO <user>, and ...", for people.
+// "GRANT PROCESS ON *.* TO <user>, and ...", for display.
 std::string RightsRemedy(const std::string& missing, const std::string& user);
 
 }  // namespace assent::adapters::mysql

@@ -16,13 +16,13 @@
 namespace assent::adapters::mysql {
 namespace {
 
-// A routine answers one text, also when it fails: kBegan, a blank and the count of rows for each
-// statement that went well, and kEnded if nothing failed.
+// A routine returns one string, even when it fails: kBegan, then a space and the row count for each
+// successful statement, and kEnded if nothing failed.
 constexpr std::string_view kBegan = "b";
 constexpr std::string_view kEnded = ".";
 constexpr size_t kToldBytesMax = 512;
 
-// The slow query log shows the compound statement and not its parts, so each is hinted at there.
+// The slow query log shows only the compound statement, so each part is described in a comment.
 std::string CommentOn(std::string_view sql) {
   constexpr size_t kShownMax = 120;
   constexpr std::string_view kHarmless = "_.,=<>+-()?`";
@@ -62,7 +62,7 @@ bool Suits(Connection& connection) {
   return rows != nullptr && *rows == std::vector<Row>{{"1"}};
 }
 
-// Reads all answers of a compound statement that was executed. False: it has failed.
+// Reads all results of an executed compound statement. Returns false if it failed.
 bool ReadTold(MYSQL_STMT* compound, std::optional<std::string>* told) {
   while (true) {
     if (mysql_stmt_field_count(compound) != 0) {

@@ -1,10 +1,10 @@
-// A whole branch as one exchange with MariaDB: XA START, statements that change rows, and the verbs
-// that prepare, in a compound statement that stays prepared at the server and ends at the first
-// error.
+// Runs a whole branch in one round trip to MariaDB: XA START, statements that change rows, and the
+// statements that prepare the branch. They form a compound statement, which stays prepared on the
+// server and stops at the first error.
 //
-// The application's statements are not part of its text. Each is prepared under a name of its own
-// and executed from there, since MariaDB does not parse the parts of a compound statement again
-// when a table, a view or a trigger changes (MDEV-5816), as it does a prepared statement.
+// The application's statements are not part of its text. Each is prepared under its own name and
+// run with EXECUTE: when a table, view or trigger changes, MariaDB parses a prepared statement
+// again, but not the parts of a compound statement (MDEV-5816).
 #pragma once
 
 #include <cstddef>
@@ -20,34 +20,35 @@ namespace assent::adapters::mysql {
 
 class Binding;
 
-// How far a routine has come.
+// How far a routine has run.
 struct Progress {
   bool began = false;
-  std::vector<uint64_t> rows_affected;  // Of each statement that went well.
-  // Of the step behind those. Where the server did not say how far it came, it counts as the first
-  // statement's: after a cancel or a loss of the connection, when all may be done and prepared, and
-  // after an error whose SQLSTATE is that of a warning, which no handler can tell from one.
+  std::vector<uint64_t> rows_affected;  // For each successful statement.
+  // The error of the next step. If the server did not report its progress, the error is attributed
+  // to the first statement. That happens after a cancel or a lost connection, when the whole branch
+  // may have run and been prepared; and after an error with a warning's SQLSTATE, which no handler
+  // can distinguish from a warning.
   std::optional<SqlError> error;
 };
 
-// Of one connection, and not to outlive it. Not thread-safe.
+// Belongs to one connection, and must not outlive it. Not thread-safe.
 class Routine {
  public:
-  // For these statements, whatever their values, and so many verbs behind them. `number` is no
-  // other routine's. Null where the server
-  //  - refuses it: it is too old, out of prepared statements, or reads SQL as Oracle does,
-  //  - limits the time of statements, which would hold for all of them together, or
-  //  - keeps a general log or an audit log, which would not show the statements.
+  // Creates a routine for these statements, with any values, followed by `verbs` internal
+  // statements. `number` must be unique among routines. Returns null if the server
+  // - refuses it: it is too old, is out of prepared statements, or parses SQL in Oracle mode,
+  // - has a statement timeout, which would apply to all statements together, or
+  // - keeps a general log or an audit log, which would not show the statements.
   static std::unique_ptr<Routine> Make(Connection& connection, uint64_t number,
                                        const std::vector<Statement>& statements,
                                        const std::vector<Binding>& bindings, size_t verbs);
 
-  // `bindings`: those of its statements. `verbs`: XA START, and then those behind the statements.
+  // `bindings`: one for each statement. `verbs`: XA START, then those that follow the statements.
   Progress Run(Connection& connection, std::vector<Binding>& bindings,
                const std::vector<Value>& verbs);
-  // Gives its prepared statements back to the server.
+  // Deallocates its prepared statements.
   void Drop(Connection& connection);
-  // How many those are.
+  // The number of its prepared statements.
   size_t size() const { return names_.size() + 1; }
 
  private:

@@ -8,7 +8,7 @@
 namespace assent::adapters::mysql {
 namespace {
 
-// Work whose values stand in its text never comes again, and is forgotten when there is this much.
+// Work with literal values never recurs, so the counts are cleared at this many entries.
 constexpr size_t kCountedMax = 64;
 constexpr int kRuledOut = -1;
 constexpr size_t kKeyBytesMax = 2 * StatementCache::kKeyBytesMax;

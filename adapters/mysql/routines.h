@@ -1,5 +1,6 @@
-// Which work of a session gets a routine (routine.h): work that keeps coming, since a routine takes
-// an exchange for each statement to make, and room among the server's prepared statements.
+// Decides which work of a session gets a routine (routine.h). Only recurring work does, because a
+// routine costs a round trip per statement to create, and counts toward the server's limit of
+// prepared statements.
 #pragma once
 
 #include <cstddef>
@@ -15,41 +16,41 @@
 
 namespace assent::adapters::mysql {
 
-// Of one connection, and not to outlive it. Not thread-safe.
+// Belongs to one connection, and must not outlive it. Not thread-safe.
 class Routines {
  public:
-  // Work gets its routine when it has gone well so often step by step.
+  // Work gets a routine after it has succeeded this many times statement by statement.
   static constexpr int kTimes = 2;
   static constexpr size_t kStatementsMax = 8;
-  // Prepared statements of all routines. They are taken from those of the StatementCache.
+  // The limit on prepared statements of all routines. They reduce the StatementCache's capacity.
   static constexpr size_t kPreparedMax = StatementCache::kCountMax / 2;
-  // A routine gives way to another once it has not been used for so many branches.
+  // A routine can be evicted once it has been unused for this many branches.
   static constexpr uint64_t kStale = 200;
 
-  // The routine for this work, with so many verbs behind the statements. Null: it has none.
+  // The routine for these statements followed by `verbs` internal ones; null if there is none.
   Routine* For(Connection& connection, const std::vector<Statement>& statements,
                const std::vector<Binding>& bindings, size_t verbs);
-  // The next statement of the work that was asked for last has gone well by itself.
+  // Notes that the next statement of the work last passed to For has succeeded on its own.
   void StepWentWell();
-  // That work is to be done step by step, until the session is made as new.
+  // Makes that work run statement by statement until the session is reset.
   void RuleOut(Connection& connection);
-  // What is done from now on is no longer that work.
+  // Later statements are no longer part of that work.
   void WorkOver();
-  // The session was made as new, and the server has none of them.
+  // The session was reset, which deallocated all routines on the server.
   void Forget(Connection& connection);
 
  private:
   struct Made {
     std::unique_ptr<Routine> routine;
-    uint64_t used = 0;  // When, by `asked_`.
+    uint64_t used = 0;  // The value of `asked_` at its last use.
   };
 
   size_t Prepared() const;
   bool MakeRoom(Connection& connection, size_t wanted);
 
-  // Both by the texts and types of the work.
+  // Both are keyed by the work's SQL and parameter types.
   std::unordered_map<std::string, Made> made_;
-  std::unordered_map<std::string, int> times_;  // That it went well; -1: it is ruled out.
+  std::unordered_map<std::string, int> times_;  // Successful runs; -1 if ruled out.
   std::string last_;
   size_t steps_left_ = 0;  // Of `last_`.
   uint64_t asked_ = 0;

@@ -13,9 +13,9 @@
 namespace assent::adapters::mysql {
 namespace {
 
-constexpr size_t kWordsMax = 5;  // As many as the rules below look at.
+constexpr size_t kWordsMax = 5;  // The most that the rules below examine.
 
-// In upper case; any sign is a word of its own.
+// In upper case; each punctuation token counts as a word.
 std::vector<std::string> FirstWords(std::string_view sql, size_t count) {
   std::vector<std::string> words;
   Lexer lexer(sql);
@@ -35,7 +35,8 @@ Refusal ReachesBeyond(const std::string& what) {
                  "distributed transactions"};
 }
 
-// What one assignment of SET is to: `word` has its first word, and `lexer` stands behind that.
+// Screens the target of one assignment of SET. `word` is its first word, and `lexer` is positioned
+// after that.
 std::optional<Refusal> ScreenAssignment(std::string word, Lexer* lexer) {
   auto next = [lexer] { return UpperCase(lexer->Next().text); };
   if (word == "@") {
@@ -51,7 +52,7 @@ std::optional<Refusal> ScreenAssignment(std::string word, Lexer* lexer) {
   return std::nullopt;
 }
 
-// Every assignment is looked at, wherever it stands.
+// Screens every assignment, not only the first.
 std::optional<Refusal> ScreenSet(std::string_view sql) {
   Lexer lexer(sql);
   (void)lexer.Next();  // SET

@@ -1,9 +1,9 @@
-// Which statements a branch must not run: those that would end or nest its transaction, and those
-// that reach beyond it. Pure.
+// Rejects statements that a branch must not run: those that would end or nest its transaction, and
+// those with effects outside it. Pure.
 //
-// This is courtesy and defence in depth: inside a branch the server itself refuses with XAER_RMFAIL
-// what would commit it, also from procedures and compound statements. What a statement does to its
-// session is no matter here, since the next branch finds it as new.
+// This gives clearer errors and defence in depth: inside a branch, the server itself refuses with
+// XAER_RMFAIL any statement that would commit it, even in procedures and compound statements.
+// Changes to session state are allowed, because the next branch starts on a clean session.
 #pragma once
 
 #include <optional>
@@ -18,7 +18,7 @@ struct Refusal {
   Cause cause = Cause::kMisuse;
   std::string why;
 };
-// Nothing if the statement may be sent.
+// Returns nullopt if the statement may be sent.
 std::optional<Refusal> Screen(std::string_view sql);
 // For a caller that must not write. A procedure or a compound statement could end the read-only
 // transaction and then write, so only queries and savepoints pass.
@@ -28,10 +28,10 @@ std::optional<Refusal> ScreenSnapshot(std::string_view sql);
 // Full-text indexes have neither gap locks nor old versions, so no isolation level covers them.
 std::optional<Refusal> ScreenFullText(std::string_view sql);
 
-// The first word in upper case, behind comments; empty if there is none.
+// The first word after any comments, in upper case; empty if there is none.
 std::string FirstWord(std::string_view sql);
 
-// Whether this lower-case word occurs anywhere, in whatever case, be it in a string.
+// Whether this lower-case word occurs anywhere, ignoring case, even inside a string.
 bool Mentions(std::string_view sql, std::string_view word);
 
 }  // namespace assent::adapters::mysql

@@ -60,8 +60,7 @@ std::variant<ServerFacts, SqlError> ReadFacts(Connection& connection) {
   const bool mariadb = facts.flavour == Flavour::kMariadb;
   facts.logs_statements = mariadb && log_bin && !logs_rows;
   facts.asked_at = std::chrono::steady_clock::now();
-  // ProxySQL answers a bare CONNECTION_ID() with a number of its own, and leaves a sum to the
-  // server.
+  // ProxySQL answers a bare CONNECTION_ID() with its own id, but forwards a sum to the server.
   auto id =
       connection.Query(std::string("SELECT CONNECTION_ID() + 0, UNIX_TIMESTAMP(), variable_value, "
                                    "CONCAT_WS(' ', @@hostname, @@port, @@datadir) FROM ") +
@@ -86,7 +85,7 @@ std::variant<Login, SqlError> ReadLogin(Connection& connection) {
   const auto number = [&text](size_t column) {
     return std::strtoll(text(column).c_str(), nullptr, 10);
   };
-  // The library's handshake asks for this one, whatever the server's default is.
+  // The library's handshake requests this collation, regardless of the server's default.
   constexpr char kOfHandshake[] = "utf8mb4_general_ci";
   const bool chosen = text(1).starts_with("utf8mb4_") &&
                       (text(1) != kOfHandshake || Mentions(text(0), kOfHandshake));
@@ -100,7 +99,7 @@ std::variant<Login, SqlError> ReadLogin(Connection& connection) {
 }
 
 void SetStart(const std::string& uptime, int64_t now, ServerFacts* facts) {
-  // strtoull takes "-5" for 2^64 - 5 as well.
+  // strtoull also parses "-5" as 2^64 - 5.
   const auto up = static_cast<int64_t>(std::strtoull(uptime.c_str(), nullptr, 10));
   facts->server_started = now - up;
   facts->uptime = up < 0 ? std::nullopt : std::optional(std::chrono::seconds(up));

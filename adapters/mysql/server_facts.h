@@ -1,4 +1,4 @@
-// What a connection knows about its server.
+// The properties of a connection's server.
 #pragma once
 
 #include <array>
@@ -14,37 +14,37 @@ namespace assent::adapters::mysql {
 
 class Connection;
 
-// What is read once, right after connecting.
+// Read once, right after connecting.
 struct ServerFacts {
   Flavour flavour = Flavour::kMysql;
   std::string version;  // "10.11.19-MariaDB-..."
-  // As the server counts: a proxy in between may have numbers of its own.
+  // The server's own id: a proxy may assign different ones.
   uint64_t connection_id = 0;
-  // Seconds since 1970. The same for all connections of one start, also after its clock was set:
-  // UPTIME is its time of now less this, and both are read in one statement.
+  // Seconds since 1970. The same for all connections of one server run, even after a clock change:
+  // UPTIME is the server's current time minus this value, and both are read in one statement.
   int64_t server_started = 0;
-  std::string instance;  // Tells this start of this server from all others.
-  // When the agent noticed that it has taken over from another server.
+  std::string instance;  // Uniquely identifies this run of this server.
+  // When the agent noticed that this server had taken over from another.
   std::optional<std::chrono::steady_clock::time_point> took_over_at;
-  std::chrono::steady_clock::time_point asked_at;  // When the server said `uptime`, or before.
-  // Rounded down. Nothing if its clock was set back behind its start.
+  std::chrono::steady_clock::time_point asked_at;  // At or before the time when `uptime` was read.
+  // Rounded down. Unset if the server's clock was set back to before its start.
   std::optional<std::chrono::seconds> uptime;
   std::string server_uuid;           // MySQL only.
   bool detaches_on_prepare = false;  // MySQL from 8.0.29, unless switched off.
-  bool rollback_on_timeout = false;  // A lock time-out rolls back all of the branch.
+  bool rollback_on_timeout = false;  // A lock timeout rolls back the whole branch.
   bool logs_statements = false;      // MariaDB with a binary log whose format is not ROW.
-  bool autocommit = true;            // As sessions begin.
+  bool autocommit = true;            // The default for new sessions.
 };
 
-// What a session has at login, after init_connect.
+// A session's state at login, after init_connect.
 struct Login {
-  bool ran_init_connect = false;  // One whose effects a reset would lose.
+  bool ran_init_connect = false;  // An init_connect whose effects a reset would lose.
   std::string collation;          // Of utf8mb4, if init_connect has chosen one.
   std::string select_limit;       // sql_select_limit; empty if there is none.
   int64_t row_lock_seconds = 0;
   int64_t metadata_lock_seconds = 0;
   uint64_t prepared_statements_max = 0;
-  bool writable = false;  // The server.
+  bool writable = false;  // The server is not read-only.
 };
 std::variant<Login, SqlError> ReadLogin(Connection& connection);
 inline constexpr char kNoSelectLimit[] = "18446744073709551615";
@@ -54,8 +54,9 @@ Version VersionOf(const ServerFacts& facts);
 
 std::variant<ServerFacts, SqlError> ReadFacts(Connection& connection);
 
-// From the status variable UPTIME, which is the server's clock less the time of its start: after
-// the clock was set back it is negative, and MariaDB writes that as 2^64 - n. Pure.
+// Derives the start time from the status variable UPTIME, which is the server's clock minus its
+// start time. After the clock was set back it can be negative, which MariaDB prints as 2^64 - n.
+// Pure.
 void SetStart(const std::string& uptime, int64_t now, ServerFacts* facts);
 
 }  // namespace assent::adapters::mysql

@@ -16,8 +16,8 @@ using std::chrono::steady_clock;
 constexpr std::chrono::seconds kListingKept{10};
 constexpr size_t kListingsMax = 4;
 constexpr milliseconds kPrimaryFresh{20};
-// Without a limit of its own the server's sql_select_limit would cut it short, and sessions that
-// live would look gone.
+// Without an explicit LIMIT, the server's sql_select_limit would truncate the list, and live
+// sessions would appear to have ended.
 constexpr char kAllConnections[] =
     "SELECT id FROM information_schema.processlist LIMIT 18446744073709551615";
 
@@ -45,7 +45,7 @@ std::variant<ServerWatch::Seen, SqlError> ServerWatch::Look(Connection& connecti
   for (const Row& row : std::get<std::vector<Row>>(connections)) {
     listing.connections.insert(std::strtoull(row[0].value_or("0").c_str(), nullptr, 10));
   }
-  // A list that was cut short would make sessions look gone.
+  // A truncated list would make sessions appear to have ended.
   if (!listing.connections.contains(connection.facts().connection_id)) {
     return SqlError{.number = kErQueryInterrupted,
                     .state = "70100",

@@ -1,5 +1,5 @@
-// What one connection has just seen of its server, so that the branches that are ended one after
-// another share it and each costs little more than its XA COMMIT.
+// Caches a connection's recent observations of its server, so that consecutively finished branches
+// share them and each costs little more than its XA COMMIT.
 #pragma once
 
 #include <chrono>
@@ -22,32 +22,32 @@ class ServerWatch {
   using Time = std::chrono::steady_clock::time_point;
 
   struct Seen {
-    bool listed = false;  // The branch, as prepared.
-    // When the session that prepared it was seen to be gone; nothing: it is in the process list.
+    bool listed = false;  // The branch is listed as prepared.
+    // When the preparing session was seen to have ended; unset if it is in the process list.
     std::optional<Time> gone_since;
     std::string unidentified{};  // As in mysql::Listing.
   };
-  // Of a branch that was prepared by connection `preparer`. A user without the privilege PROCESS
-  // sees its own connections, which are those of the agent. Without the privilege to list (MySQL)
-  // `listed` stays false, unless it `must_list`: then that is the error.
+  // Checks a branch that connection `preparer` has prepared. A user without the PROCESS privilege
+  // sees only its own connections, which are the agent's. Without the privilege to list branches
+  // (MySQL), `listed` stays false; with `must_list`, that is an error.
   std::variant<Seen, SqlError> Look(Connection& connection, const Gid& gid, uint64_t preparer,
                                     bool must_list);
 
-  // As WhyNotPrimary. MariaDB's word that it is the primary counts for a moment more, since each
-  // verb is told there to do nothing on a read-only server (OnlyWhereWritable).
+  // Like WhyNotPrimary. On MariaDB a positive result is cached briefly, because each statement
+  // there also checks that the server is writable (OnlyWhereWritable).
   Why WhyNotPrimaryNow(Connection& connection);
 
  private:
-  // The process list was read after the listing: who is in the first and whose session is missing
-  // in the second has lost that session for good.
+  // The process list is read after the listing. A listed branch whose session is missing from the
+  // process list has therefore lost that session permanently.
   struct Listing {
-    Time at;  // When both were there.
+    Time at;  // When both had been read.
     std::unordered_set<Gid> prepared;
     std::unordered_set<uint64_t> connections;
-    bool helped = false;  // It told that some session is gone.
+    bool helped = false;  // It showed that some session had ended.
   };
 
-  std::deque<Listing> listings_;  // Oldest first: the last, and some that helped.
+  std::deque<Listing> listings_;  // Oldest first: the latest, and some with `helped`.
   std::optional<Time> primary_at_;
 };
 

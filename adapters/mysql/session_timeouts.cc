@@ -7,7 +7,7 @@
 namespace assent::adapters::mysql {
 namespace {
 
-// For row locks, and for metadata locks, as of an ALTER TABLE elsewhere.
+// For row locks, and for metadata locks such as those of a concurrent ALTER TABLE.
 std::string LockAssignments(const Login& login, const StartOptions& options) {
   const auto seconds = [&options](int64_t own) {
     if (!options.lock_timeout) return std::to_string(own);
@@ -44,7 +44,7 @@ std::optional<SqlError> SessionTimeouts::Apply(Connection& connection, const Sta
   if (silence_lifted_) sql += ", " + SilenceAssignments(connection.facts());
   if (limited) {
     const std::string ms = std::to_string(statement_timeout.count());
-    // MySQL's ends only SELECT; other statements have the connection's read timeout.
+    // MySQL's setting limits only SELECT; other statements have the connection's read timeout.
     sql += connection.facts().flavour == Flavour::kMariadb ? ", max_statement_time=" + ms + "e-3"
                                                            : ", max_execution_time=" + ms;
   }

@@ -27,7 +27,7 @@ class MysqlSnapshot final : public Snapshot {
       return WorkError{.cause = refused->cause, .detail = std::move(refused->why)};
     }
     LimitedRows rows;
-    // What comes beyond the limits is dropped, until the statement's time is up.
+    // Rows beyond the limits are dropped, until the statement times out.
     const auto answer = RunStatement(*connection_, sql, {}, rows, [] {});
     if (!rows.too_large().empty()) {
       return WorkError{.cause = Cause::kStatementFailed, .detail = std::string(kResultTooLarge)};
@@ -53,7 +53,7 @@ class MysqlSnapshot final : public Snapshot {
   const bool consistent_;
 };
 
-// The server goes on with a statement whose client is gone; so it is told when to stop.
+// The server continues a statement after its client has disconnected, so it needs its own timeout.
 std::string LimitStatements(const Connection& connection, std::chrono::milliseconds limit) {
   if (connection.facts().flavour != Flavour::kMariadb) {
     return "SET SESSION max_execution_time=" + std::to_string(limit.count());
@@ -67,19 +67,19 @@ std::string LimitStatements(const Connection& connection, std::chrono::milliseco
 
 std::variant<std::unique_ptr<Snapshot>, WorkError> TakeSnapshot(const ConnectOptions& options,
                                                                 bool of_primary) {
-  // As for work: one statement at a time, since its text is a user's.
+  // Purpose::kWork allows only one statement per query, which matters because the SQL is a user's.
   auto opened = Connection::Open(options, Purpose::kWork);
   if (auto* error = std::get_if<WorkError>(&opened)) return std::move(*error);
   auto connection = std::get<std::unique_ptr<Connection>>(std::move(opened));
   for (const std::string& step :
        {LimitStatements(*connection, options.finish_timeout) + ", " +
             SilenceAssignments(connection->facts()),
-        // At other levels there is no snapshot, and each query would see what is new.
+        // At other levels there is no snapshot, and each query would see later commits.
         std::string("SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ, READ ONLY"),
         std::string("START TRANSACTION WITH CONSISTENT SNAPSHOT, READ ONLY")}) {
     if (auto error = connection->Run(step)) return ToWorkError(*error, step);
   }
-  // Asked afterwards: it was the primary when the snapshot was taken.
+  // Checked afterwards, to show that it was the primary when the snapshot was taken.
   if (of_primary) {
     const Why why = WhyNotPrimaryForWork(*connection);
     if (const auto* error = std::get_if<SqlError>(&why)) {

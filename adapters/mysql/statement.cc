@@ -27,9 +27,9 @@ bool ChangesRows(std::string_view verb) {
   return IsOneOf(verb, {"INSERT", "UPDATE", "DELETE", "REPLACE"});
 }
 
-// Whether a later execution of the prepared statement equals a first one. MariaDB prepares it anew
-// when a table changes, but the library drops a result whose number of columns has changed. User
-// variables may change their types.
+// Whether a later execution of the prepared statement behaves like the first. MariaDB prepares it
+// again when a table changes, but the library drops a result whose number of columns has changed.
+// User variables may change their types.
 bool MayStayPrepared(std::string_view sql) {
   if (sql.find('@') != std::string_view::npos) return false;
   Lexer lexer(sql);
@@ -42,7 +42,8 @@ bool MayStayPrepared(std::string_view sql) {
   return true;
 }
 
-// Hands the rows of the first result set on for as long as they are wanted, and holds the others.
+// Passes the rows of the first result set to the sink while it accepts them, and buffers the other
+// result sets.
 class Delivery {
  public:
   Delivery(RowSink& sink, const std::function<void()>& stop) : sink_(sink), stop_(stop) {}
@@ -82,12 +83,12 @@ class Delivery {
   bool wanted_ = true;
 };
 
-// The client library's own, not the server's.
+// Whether the error comes from the client library, and not from the server.
 bool IsOfLibrary(const SqlError& error) {
   return error.number == 0 || (error.number >= 2000 && error.number < 3000);
 }
 
-// One statement on its way. Each step says whether it went well; `failed()` tells what did not.
+// One execution of a statement. Each step returns whether it succeeded; `error_` has the failure.
 class Run {
  public:
   Run(Connection& connection, const std::string& sql, const std::vector<Value>& parameters,
@@ -115,7 +116,7 @@ class Run {
                                 IsOneOf(verb_, {"SAVEPOINT", "RELEASE", "ROLLBACK", "SHOW"});
     if (!leaves_session || connection_.tracked().changed != changed_before)
       connection_.statements().Clear();
-    // Whoever wants no more rows may have had the statement broken off.
+    // A sink that rejected further rows may have caused the interruption.
     if (failed_ && !delivery_.wanted() && error_.number == kErQueryInterrupted) failed_ = false;
     if (failed_) {
       const bool took_effect = executed_ && IsOfLibrary(error_);
@@ -184,7 +185,8 @@ class Run {
     auto made = Binding::Make(sql_, parameters_);
     if (auto* why = std::get_if<std::string>(&made)) return Fail({.message = std::move(*why)});
     auto& binding = std::get<Binding>(made);
-    // Types belong to the statement, so that the server never finds others than it planned for.
+    // The parameter types are part of the key, so that a statement never runs with types other than
+    // those it was planned for.
     std::string key = binding.types() + ' ' + sql_;
     const bool keep = (IsQuery(verb_) || ChangesRows(verb_)) && !returning_;
     PreparedStatement statement = keep ? connection_.statements().Take(key) : nullptr;
@@ -265,7 +267,7 @@ class Run {
   }
 
   bool ReadRows(MYSQL_STMT* statement) {
-    // The connection has what came with this result; the statement may remember older columns.
+    // The connection has this result's metadata; the statement may still have older columns.
     const MYSQL* handle = connection_.Idle();
     reading_.form = FormOf(handle->fields, handle->field_count);
     Begin(handle->fields, handle->field_count);
@@ -284,7 +286,7 @@ class Run {
     std::vector<Value> row;
     bool wanted = true;
   };
-  // The library calls it for each value; *at null: NULL.
+  // The library's callback for each value. A null `at` means NULL.
   static void TakeValue(void* data, unsigned column, unsigned char** at) {
     auto& reading = *static_cast<Reading*>(data);
     if (at == nullptr) return;

@@ -1,5 +1,5 @@
-// One statement of the application: its parameters go out, its rows go to a sink as the server
-// sends them, so that a slow reader holds the server back and nobody holds a result.
+// Runs one application statement. Its rows go to a sink as they arrive, so a slow reader applies
+// backpressure to the server, and the result is not buffered.
 #pragma once
 
 #include <cstdint>
@@ -16,28 +16,28 @@ namespace assent::adapters::mysql {
 
 struct StatementFailure {
   SqlError error;
-  // The server had carried it out before we failed: nothing undid it.
+  // The server had executed the statement before the client failed, and nothing undid it.
   bool took_effect = false;
   bool unprepared = false;  // The server refused to prepare it, so nothing ran.
 };
 
 struct Ran {
   uint64_t rows_affected = 0;
-  bool wanted = true;  // By the sink, to the end.
+  bool wanted = true;  // The sink accepted all rows.
   std::vector<ResultSet> more_results{};
-  std::string too_large{};  // Of more_results, which are then dropped: as of LimitedRows.
+  std::string too_large{};  // LimitedRows::too_large of more_results, which are then dropped.
 };
 
-// Whether it can be broken off without a trace: it only reads.
+// Whether the statement only reads, and so can be interrupted without side effects.
 bool OnlyReads(std::string_view sql);
-// Whether it changes rows and gives none back.
+// Whether the statement changes rows and returns none.
 bool OnlyChanges(std::string_view sql);
 
-// Statements that answer with values are prepared at the server, with parameters or without, since
-// only so does it send them as they are; all others run as text. The first result goes to `sink`;
-// further ones (of CALL) are returned.
+// Statements that return values are prepared on the server even without parameters, because only
+// the binary protocol returns exact values. Other statements without parameters run as text. The
+// first result goes to `sink`; further ones (of CALL) are returned.
 //
-// `stop` is called when the sink wants no more; the rows that come in spite of it are dropped.
+// `stop` is called when the sink rejects further rows; rows that still arrive are dropped.
 std::variant<Ran, StatementFailure> RunStatement(Connection& connection, const std::string& sql,
                                                  const std::vector<Value>& parameters,
                                                  RowSink& sink, const std::function<void()>& stop);

@@ -1,5 +1,5 @@
-// Statements that stay prepared at MariaDB from one branch of a session to the next: preparing
-// one anew costs a round trip and as much work there as running it.
+// Statements that stay prepared on MariaDB between the branches of a session: preparing one again
+// costs a round trip, and as much server work as running it.
 #pragma once
 
 #include <cstddef>
@@ -17,26 +17,27 @@ struct CloseStatement {
 };
 using PreparedStatement = std::unique_ptr<st_mysql_stmt, CloseStatement>;
 
-// Of one connection, and not to outlive it. Not thread-safe.
+// Belongs to one connection, and must not outlive it. Not thread-safe.
 class StatementCache {
  public:
   // The server counts all sessions' statements against max_prepared_stmt_count (16382).
   static constexpr size_t kCountMax = 32;
   static constexpr size_t kKeyBytesMax = 4096;
 
-  // Takes the statement out, so that one that fails is not kept. Null: there is none.
+  // Removes and returns the statement, so that one that fails is not kept. Null if it is not
+  // cached.
   PreparedStatement Take(const std::string& key);
-  // Keeps it, as the one used last; the one not used for longest gives way. One that may never come
-  // again, since its values stand in its text, is the next to give way until it does. Longer keys
-  // are not kept.
+  // Inserts the statement as the most recently used, and evicts the least recently used. One that
+  // may never recur, because its values are literals, is first in line for eviction until it does.
+  // Keys above kKeyBytesMax are not cached.
   void Keep(std::string key, PreparedStatement statement, bool may_be_the_only_time);
   void Clear() { entries_.clear(); }
-  // So many of kCountMax are prepared otherwise from now on.
+  // Reserves `count` of kCountMax for statements that are prepared outside the cache.
   void SetAside(size_t count);
 
  private:
   using Entry = std::pair<std::string, PreparedStatement>;
-  std::vector<Entry> entries_;  // Used last at the end.
+  std::vector<Entry> entries_;  // Most recently used last.
   size_t room_ = kCountMax;
 };
 

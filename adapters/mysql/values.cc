@@ -16,7 +16,7 @@ namespace {
 
 constexpr unsigned kBinaryCharset = 63;
 
-// The type as people write it; `bytes` where it has another name then.
+// The SQL name of a type. `bytes` is its name with the binary character set; null for numbers.
 struct TypeName {
   enum_field_types type;
   const char* text;
@@ -86,7 +86,7 @@ bool HoldsBytes(const MYSQL_FIELD& field) {
   }
 }
 
-// Numbers come with the least byte first.
+// Numbers are little-endian.
 uint64_t TakeUnsigned(const unsigned char** at, size_t bytes) {
   uint64_t number = 0;
   for (size_t i = 0; i < bytes; ++i) number |= static_cast<uint64_t>((*at)[i]) << (8 * i);
@@ -131,7 +131,7 @@ Value TakeInteger(const unsigned char** at, size_t bytes, bool is_unsigned) {
   return static_cast<int64_t>(number << unused) >> unused;
 }
 
-// The shortest decimal that is this FLOAT, and so the same one when it is written back.
+// The shortest decimal that identifies this FLOAT, so that writing it back stores the same value.
 double Widen(float narrow) {
   std::array<char, 32> text{};
   auto written = std::to_chars(text.data(), text.data() + text.size(), narrow);
@@ -140,8 +140,8 @@ double Widen(float narrow) {
   return wide;
 }
 
-// The greatest byte comes first. What no int64_t holds are bytes again, since a BIT column takes a
-// number as text for its characters.
+// Big-endian. A value that does not fit int64_t is returned as bytes, not as decimal text, because
+// a BIT column would store the characters of that text.
 Value Bits(std::string_view bytes) {
   uint64_t number = 0;
   for (char byte : bytes) number = number << 8 | static_cast<unsigned char>(byte);
@@ -151,8 +151,8 @@ Value Bits(std::string_view bytes) {
   return static_cast<int64_t>(number);
 }
 
-// ".678901", as many digits as the column has; for an expression that does not say, those there
-// are.
+// ".678901", with as many digits as the column has. An expression without a declared precision has
+// six, or none if the fraction is zero.
 std::string Fraction(uint64_t microseconds, unsigned decimals) {
   constexpr unsigned kMicrosecondDigits = 6;
   if (decimals > kMicrosecondDigits) decimals = microseconds == 0 ? 0 : kMicrosecondDigits;
@@ -162,7 +162,7 @@ std::string Fraction(uint64_t microseconds, unsigned decimals) {
   return std::string(text.data(), 1 + decimals);
 }
 
-// Parts that are all zero at the end are left out.
+// The protocol omits trailing parts that are zero.
 std::string TakeDate(const unsigned char** at, const ResultColumn& column) {
   const size_t length = TakeLength(at);
   const unsigned char* from = *at;
@@ -335,7 +335,7 @@ std::variant<Binding, std::string> Binding::Make(const std::string& sql,
   std::vector<Place> places;
   auto place_of = [&](size_t i) {
     if (places.empty()) places = PlacesOf(sql);
-    // Else the server counts otherwise, and which is which can't be told.
+    // If the counts differ, the server tokenizes differently, and the places can't be matched.
     return places.size() == parameters.size() ? places[i] : Place::kText;
   };
   auto add_text = [&binding](enum_field_types type, const std::string& text) {

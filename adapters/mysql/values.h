@@ -1,4 +1,4 @@
-// Values in and out, as the client library has them.
+// Converts values to and from the client library's representation.
 #pragma once
 
 #include <mysql.h>
@@ -16,7 +16,7 @@ namespace assent::adapters::mysql {
 // A type of MySQL 9 that the library does not know.
 inline constexpr auto kVector = static_cast<enum_field_types>(242);
 
-// What a result says of its columns. Outlives the library's own description.
+// A result column's metadata. Outlives the library's own description.
 struct ResultColumn {
   enum_field_types type = MYSQL_TYPE_NULL;
   bool is_unsigned = false;
@@ -26,22 +26,22 @@ struct ResultColumn {
 std::vector<ResultColumn> FormOf(const MYSQL_FIELD* fields, size_t count);
 std::vector<Column> ColumnsOf(const MYSQL_FIELD* fields, size_t count);
 
-// One value of a row of a prepared statement; *at moves behind it. Nothing is rounded: both ways of
-// reading give what the table holds, and what can be written back.
+// Reads one value from a row of a prepared statement, and advances *at past it. Nothing is rounded:
+// the value is the stored one, and can be written back.
 Value ReadBinary(const ResultColumn& column, const unsigned char** at);
 void SkipBinary(const ResultColumn& column, const unsigned char** at);
-// One value of a row of text. The server has rounded a FLOAT to 6 digits here.
+// Reads one value from a text row, in which the server has rounded a FLOAT to 6 digits.
 Value ReadText(const ResultColumn& column, std::string_view text);
 
-// The parameters of a statement as the library wants them: refers to both arguments. The error
-// names a decimal that the servers can't hold.
+// A statement's parameters in the library's format. It refers to both arguments of Make, whose
+// error names a decimal that the servers can't represent.
 class Binding {
  public:
   static std::variant<Binding, std::string> Make(const std::string& sql,
                                                  const std::vector<Value>& parameters);
   MYSQL_BIND* data() { return binds_.data(); }
   size_t size() const { return binds_.size(); }
-  // Of all values.
+  // The total size of the values.
   size_t bytes() const { return bytes_; }
   // One byte for the type of each.
   const std::string& types() const { return types_; }
@@ -50,7 +50,7 @@ class Binding {
   void Add(enum_field_types type, const void* value, size_t size);
 
   std::vector<MYSQL_BIND> binds_;
-  std::vector<std::string> decimals_;  // Those that are not bound as they were given.
+  std::vector<std::string> decimals_;  // Decimals that were rewritten for binding.
   std::string types_;
   size_t bytes_ = 0;
 };

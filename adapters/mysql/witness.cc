@@ -25,7 +25,7 @@ std::string Creation(const std::string& database) {
          " ENGINE=InnoDB COMMENT='Tells Assent which branches have committed'";
 }
 
-// "'assent'@'%'", as GRANT wants it.
+// "'assent'@'%'", in GRANT syntax.
 std::string Account(Connection& connection, const std::string& user) {
   const auto answer = connection.Query("SELECT CURRENT_USER()");
   const auto* rows = std::get_if<std::vector<Row>>(&answer);
@@ -35,7 +35,7 @@ std::string Account(Connection& connection, const std::string& user) {
   return "'" + account.substr(0, at) + "'@'" + account.substr(at + 1) + "'";
 }
 
-// Sees what other sessions have locked, and does not wait for it.
+// Detects a row that another session has locked, without waiting for it.
 std::string WitnessQuery(const Connection& connection, const std::string& table,
                          const std::string& gid) {
   const bool is_mariadb = connection.facts().flavour == Flavour::kMariadb;
@@ -43,7 +43,7 @@ std::string WitnessQuery(const Connection& connection, const std::string& table,
          (is_mariadb ? " LOCK IN SHARE MODE NOWAIT" : " FOR SHARE NOWAIT");
 }
 
-// All that is ever done with the table, without changing anything.
+// Tries every kind of access that the agent needs to the table, without changing anything.
 std::optional<SqlError> Try(Connection& connection, const std::string& table) {
   const auto looked = connection.Query(WitnessQuery(connection, table, "''"));
   if (const auto* error = std::get_if<SqlError>(&looked)) return *error;

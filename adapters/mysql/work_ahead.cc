@@ -1,7 +1,7 @@
-// Branches of MariaDB whose work is known when they begin, and has come before: Start does all of
-// it in one exchange (routine.h). Each verb then takes its own answer, as it would step by step.
+// MariaDB branches whose work is known at the start and has run before: Start runs all of it in one
+// round trip (routine.h). Each later call then returns its own result, as if it had run separately.
 //
-// Only for statements that change rows and give none back: no result can be too large there.
+// Only for statements that change rows and return none, so that no result can be too large.
 #include <algorithm>
 #include <utility>
 
@@ -19,7 +19,7 @@ namespace {
 // All values travel in one packet, which must stay far below any max_allowed_packet.
 constexpr size_t kValueBytesMax = 64 << 10;
 
-// The server did not run the statement, and will if it is prepared anew.
+// The server did not run the statement, but will after it is prepared again.
 bool NeedsPreparing(const SqlError& error) {
   return error.number == kErPrepareAgain || error.number == kErNoSuchPrepared;
 }
@@ -29,7 +29,7 @@ bool LooksLikeWarning(const SqlError& error) {
   return error.state.starts_with("01") || error.state.starts_with("02");
 }
 
-// None if any of the statements has to go by itself.
+// Empty if any of the statements must run on its own.
 std::vector<Binding> BindAll(const std::vector<Statement>& statements) {
   std::vector<Binding> bindings;
   size_t bytes = 0;
@@ -73,12 +73,12 @@ std::optional<WorkError> MysqlWorkSession::StartAhead(const Announced& work,
   Ahead ahead{.begun = std::chrono::steady_clock::now(), .statements = bindings.size()};
   Progress& progress = ahead.progress;
   {
-    const Executing executing(*this);  // Making a routine may wait for locks, too.
+    const Executing executing(*this);  // Creating a routine may also wait for locks.
     Routine* routine = routines_.For(*connection_, *work.statements, bindings, verbs.size() - 1);
     if (WasCancelled()) return StartFailed(Interrupted());
     if (routine == nullptr) return std::nullopt;
     if (auto error = SetCharacteristics(options)) return StartFailed(*error);
-    connection_->tracked() = {};  // That was us.
+    connection_->tracked() = {};  // Ignore the adapter's own changes.
     progress = routine->Run(*connection_, bindings, verbs);
   }
   // Its EXECUTE IMMEDIATE counts against the limit too.
@@ -90,16 +90,16 @@ std::optional<WorkError> MysqlWorkSession::StartAhead(const Announced& work,
     return std::nullopt;
   }
   for (const Statement& statement : *work.statements) leftovers_.NoteStatement(statement.sql);
-  // A cancel also ends the wait of XA PREPARE for a replica, which then answers as if all were
-  // well.
+  // A cancel also ends the wait of XA PREPARE for a replica, and the statement then reports
+  // success.
   if (WasCancelled()) progress.error = Interrupted();
 
   const SqlError error = progress.error.value_or(SqlError{});
   if (progress.rows_affected.size() == ahead.statements && !no_room) {
     ahead.prepare = true;
   } else if (no_room || NeedsPreparing(error) || LooksLikeWarning(error)) {
-    // Nothing was prepared, so the branch can begin anew, unless it would write for good twice. XA
-    // START fails unless these verbs have ended it.
+    // Nothing was prepared, so the branch can start again, unless that would repeat a
+    // non-transactional write. XA START fails unless these statements have ended it.
     (void)connection_->Run("XA END " + LiteralOf());
     (void)connection_->Run("XA ROLLBACK " + LiteralOf());
     const bool repeatable = !RefuseIfNotTakenBack("", ahead.begun);
@@ -120,7 +120,7 @@ std::variant<ResultSet, WorkError> MysqlWorkSession::ExecuteAhead(Ahead& ahead,
     ahead.answered = ahead.statements;
     return Failed(sql, {.error = progress.error.value_or(Interrupted())}, false, false);
   }
-  // What the server tells of its session holds for all of them, and so comes with the last.
+  // The tracked session state covers all the statements, so it is checked with the last.
   if (ahead.answered == ahead.statements && !progress.error) {
     if (auto error = LookAfterPrepared(sql, ahead.begun)) return *std::move(error);
   }
@@ -130,15 +130,15 @@ std::variant<ResultSet, WorkError> MysqlWorkSession::ExecuteAhead(Ahead& ahead,
 std::optional<WorkError> MysqlWorkSession::LookAfterPrepared(
     const std::string& sql, std::chrono::steady_clock::time_point begun) {
   if (!connection_->tracked().may_write_for_good) return std::nullopt;
-  // The work has come to touch a table that can't roll back, which it did not when its routine was
-  // made. Only a rollback can tell whether it wrote there, and a prepared branch has no savepoints.
+  // The work now uses a non-transactional table, which it did not when its routine was created.
+  // Only a rollback reveals whether it wrote there, and a prepared branch has no savepoints.
   if (auto error = connection_->Run("XA ROLLBACK " + LiteralOf())) {
     connection_->MarkLost();
     return StatementFailed(sql, ToWorkError(*error, "after the statement"), true);
   }
   const std::optional<WorkError> error = RefuseIfNotTakenBack(sql, begun);
   routines_.RuleOut(*connection_);
-  // The caller takes the branch for open, and will roll it back.
+  // The caller assumes that the branch is open, and will roll it back.
   if (connection_->Run("XA START " + LiteralOf())) connection_->MarkLost();
   return StatementFailed(
       sql,

@@ -54,10 +54,10 @@ std::string IsolationName(Isolation isolation) {
   return "";
 }
 
-// The server undoes a failed statement by itself, all or nothing, except where one statement is
-// many. What one did that gives more rows than are taken, it does not: a query may have called a
-// function, in a view, too.
-// A query about the statement before it gets no savepoint, which would take that statement's place.
+// The server undoes a failed statement atomically, unless it consists of several statements. It
+// does not undo one that merely returns too many rows, and a query may have called a function, even
+// through a view. A query about the previous statement gets no savepoint, because SAVEPOINT would
+// become the previous statement.
 bool UndoneByServer(const std::string& sql) {
   return OnlyChanges(sql) || FirstWord(sql) == "SHOW" ||
          (OnlyReads(sql) && Mentions(sql, "row_count("));
@@ -208,7 +208,7 @@ std::optional<WorkError> MysqlWorkSession::ReadySession(const StartOptions& opti
   return error ? std::optional(StartFailed(*error)) : std::nullopt;
 }
 
-// For the next transaction alone.
+// Applies only to the next transaction.
 std::optional<SqlError> MysqlWorkSession::SetCharacteristics(const StartOptions& options) {
   std::string text = IsolationName(options.isolation);
   if (ordered_ && MutantOn(Mutant::kOrderedReadsUnlocked)) text.clear();
@@ -262,14 +262,14 @@ std::optional<WorkError> MysqlWorkSession::Start(const Gid& gid, const StartOpti
   if (!error && MayGoAhead(announced, options)) error = StartAhead(announced, options);
   if (!error && !ahead_) {
     error = Begin(options);
-    connection_->tracked() = {};  // That was us.
+    connection_->tracked() = {};  // Ignore the adapter's own changes.
   }
   if (!error) {
     state_ = State::kActive;
     return std::nullopt;
   }
-  // Outside of a transaction this does nothing but forget the one-shot SET TRANSACTION, which must
-  // not hit the next branch.
+  // Outside a transaction, this only clears the one-shot SET TRANSACTION, which must not affect the
+  // next branch.
   if (!connection_->lost() && connection_->Run("ROLLBACK")) connection_->MarkLost();
   error->session_lost = connection_->lost();
   return error;
@@ -294,7 +294,7 @@ std::optional<WorkError> MysqlWorkSession::Refuse(const std::string& sql, bool k
                      .code = doom_->code,
                      .detail = "the branch can only roll back: " + doom_->detail};
   }
-  // The server may have ended the branch, and would commit this by itself.
+  // The server may have ended the branch, and would autocommit this statement.
   if (ahead_ && (ahead_->prepare || ahead_->answered < ahead_->statements)) {
     return Misuse("this statement is not the next announced statement");
   }
@@ -329,10 +329,10 @@ std::optional<WorkError> MysqlWorkSession::Mark(const std::string& sql, bool kee
 WorkError MysqlWorkSession::Failed(const std::string& sql, const StatementFailure& failure,
                                    bool keep_on_error, bool savepoint) {
   WorkError error = ErrorOf(failure.error, "statement failed");
-  // The server goes on after most failures; we don't, so that all databases behave alike.
+  // The server continues after most failures; we don't, so that all databases behave alike.
   bool dooms = !keep_on_error || EndsBranch(failure.error, facts().rollback_on_timeout) ||
                (failure.took_effect && !savepoint);
-  // The server has undone a query that it failed, and a rollback would replace its diagnostics.
+  // The server has already undone a failed query, and a rollback would replace its diagnostics.
   const bool undone = !failure.took_effect && OnlyReads(sql);
   if (!dooms && savepoint && !undone && !connection_->lost()) {
     dooms = connection_->Run(kBackToKept).has_value();
@@ -374,7 +374,7 @@ std::optional<WorkError> MysqlWorkSession::LookAfter(const std::string& sql,
   Tracked& tracked = connection_->tracked();
   std::optional<SqlError> error;
   if (std::exchange(tracked.foreign_text, false)) {
-    // Texts would be taken for those of another character set. They are UTF-8 here, always.
+    // The adapter's strings are always UTF-8, and would be misread in another character set.
     error = connection_->SetNames();
   }
   if (!error && tracked.may_write_for_good) {
@@ -436,7 +436,7 @@ std::variant<ResultSet, WorkError> MysqlWorkSession::Execute(const std::string& 
   const Heartbeat::Pause pause(heartbeat_);
   if (ahead_ && ahead_->answered < ahead_->statements) return ExecuteAhead(*ahead_, sql);
   LimitedRows rows;
-  // Anything else than a query must be carried out to its end, so that everybody knows what it did.
+  // Any statement but a query must run to completion, so that its effects are known.
   auto answer = Perform(sql, parameters, keep_on_error, rows, OnlyReads(sql));
   if (auto* error = std::get_if<WorkError>(&answer)) return std::move(*error);
   if (!rows.too_large().empty()) return TooLarge(sql, keep_on_error, rows.too_large());
@@ -451,7 +451,7 @@ WorkError MysqlWorkSession::TooLarge(const std::string& sql, bool keep_on_error,
   WorkError refusal{.cause = Cause::kStatementFailed,
                     .code = std::string(CodeName(Code::kOutOfRange)),
                     .detail = why};
-  // A caller that goes on after an error takes the statement for undone.
+  // A caller that continues after an error assumes that the statement was undone.
   const bool marked = keep_on_error && !UndoneByServer(sql);
   if (!marked || !connection_->Run(kBackToKept)) return refusal;
   refusal.cause = Cause::kTransactionFailed;
@@ -535,11 +535,11 @@ PrepareAnswer MysqlWorkSession::Prepare() {
   if (state_ != State::kActive) {
     return PrepareAnswer{.vote = Vote::kNo, .error = Misuse("no branch is open on this session")};
   }
-  // One of them may have failed.
+  // One of the statements whose results are unread may have failed.
   if (ahead_ && ahead_->answered < ahead_->statements) {
     return VoteNo(Misuse("PREPARE of " + ToString(gid_) + " before all announced statements"));
   }
-  // The server would prepare a branch with a failed statement and say OK.
+  // The server would successfully prepare a branch with a failed statement.
   if (doom_) {
     return VoteNo({.cause = Cause::kTransactionFailed,
                    .code = doom_->code,
@@ -550,9 +550,9 @@ PrepareAnswer MysqlWorkSession::Prepare() {
     return VoteNo(ToWorkError(*error, "SET SESSION max_statement_time"));
   if (snapshot_) return Rollback() ? PrepareAnswer{.vote = Vote::kReadOnly} : VoteNo(SessionLost());
   if (read_only_ && !ordered_) {
-    // Only branches that the server itself kept from writing may vote so
+    // Only a branch that the server itself kept from writing may vote read-only
     // (docs/internals/protocols.md 14.11). It is not prepared: a read-only branch would vanish with
-    // its session or at a crash.
+    // its session or in a crash.
     for (const char* verb : {"XA END ", "XA ROLLBACK "}) {
       if (auto error = connection_->Run(verb + LiteralOf())) {
         return VoteNo(ToWorkError(*error, verb + LiteralOf() + " of a read-only branch"));
@@ -561,12 +561,12 @@ PrepareAnswer MysqlWorkSession::Prepare() {
     BranchOver();
     return PrepareAnswer{.vote = Vote::kReadOnly};
   }
-  // If the connection was lost, nobody knows; if the branch is prepared, the scan finds it.
+  // If the connection was lost, the state is unknown; the recovery scan finds a prepared branch.
   if (auto error = EndAndPrepare()) return VoteNo(*std::move(error));
-  // OK is the whole proof: unlike PostgreSQL, which answers the PREPARE of a failed transaction
-  // with success, these servers answer OK only for a branch that is in the list now. (Tried: a
-  // failed statement undone, a victim of a deadlock, another gid, no branch at all.) Asking XA
-  // RECOVER would add a privilege and a round trip, and no knowledge.
+  // OK is sufficient proof. Unlike PostgreSQL, which answers the PREPARE of a failed transaction
+  // with success, these servers return OK only for a branch that is now listed. (Tested with an
+  // undone failed statement, a deadlock victim, another gid, and no branch at all.) XA RECOVER
+  // would cost a privilege and a round trip, and add no information.
   const std::string gtid = connection_->tracked().gtid;
   memory_->succession.Prepared(gtid, gid_);
   if (AttachedWhenPrepared()) {
@@ -583,12 +583,12 @@ bool MysqlWorkSession::Rollback() {
   const Heartbeat::Pause pause(heartbeat_);
   if (connection_->lost()) return false;
   if (state_ != State::kActive) return true;
-  // XA END fails where it stands ended or prepared already, or where the server has rolled the
-  // branch back (MariaDB 1399, MySQL 1614 but ended all the same); XA ROLLBACK then tells.
+  // XA END fails if the branch is already ended or prepared, or the server has rolled it back
+  // (MariaDB 1399; MySQL 1614, which still ends it). The result of XA ROLLBACK then decides.
   if (!snapshot_) (void)connection_->Run("XA END " + LiteralOf());
   if (connection_->Run(snapshot_ ? "ROLLBACK AND NO CHAIN NO RELEASE"
                                  : "XA ROLLBACK " + LiteralOf())) {
-    // What state the session is in can't be told; closing it rolls back.
+    // The session's state is unknown; closing it rolls the branch back.
     connection_->MarkLost();
     return false;
   }

@@ -32,8 +32,8 @@ class MysqlWorkSession final : public WorkSession {
     PreparedQuota quota;
   };
 
-  // Connects. An error says that there is no session. Without options.current_server it is a
-  // session on a replica.
+  // Connects. After an error there is no session. Without options.current_server it is a session on
+  // a replica.
   static std::variant<std::unique_ptr<MysqlWorkSession>, WorkError> Open(
       const ConnectOptions& options, std::shared_ptr<FinishMemory> memory,
       std::shared_ptr<Shared> shared);
@@ -48,8 +48,8 @@ class MysqlWorkSession final : public WorkSession {
   PrepareAnswer Prepare() override;
   // A prepared branch is left alone (and true returned): only a decision ends it.
   bool Rollback() override;
-  // Returns when the server has heard it. Execute does not return while a Cancel of it is under
-  // way, at most connect_timeout long: so that it can't hit the verb after it.
+  // Returns when the server has received the request. Execute waits for a Cancel in progress, for
+  // at most connect_timeout, so that the Cancel can't hit the next statement.
   void Cancel() override;
   std::string SessionId() const override { return std::to_string(facts().connection_id); }
   bool AttachedWhenPrepared() const override;
@@ -74,20 +74,20 @@ class MysqlWorkSession final : public WorkSession {
     const std::vector<Statement>* statements = nullptr;
     bool prepare = false;
   };
-  // What Start has done of that.
+  // The part of the announced work that Start has run.
   struct Ahead {
     std::chrono::steady_clock::time_point begun;
     size_t statements = 0;
     size_t answered = 0;
-    bool prepare =
-        false;  // It came as far as that: the branch is prepared unless there is an error.
+    // Start reached the prepare step: the branch is prepared unless there is an error.
+    bool prepare = false;
     Progress progress;
   };
 
   MysqlWorkSession(const ConnectOptions& options, std::unique_ptr<Connection> connection,
                    std::shared_ptr<FinishMemory> memory, std::shared_ptr<Shared> shared);
 
-  // For its life there is something to Cancel; its end awaits a Cancel that is under way.
+  // Enables Cancel during its lifetime. The destructor waits for a Cancel in progress.
   class Executing {
    public:
     explicit Executing(MysqlWorkSession& session) : session_(session) {
@@ -101,26 +101,26 @@ class MysqlWorkSession final : public WorkSession {
     MysqlWorkSession& session_;
   };
   void SetExecuting(bool executing) EXCLUDES(cancel_mutex_);
-  // Whether what was executing last has been sent a Cancel.
+  // Whether the last execution was sent a Cancel.
   bool WasCancelled() EXCLUDES(cancel_mutex_);
 
   // In work_ahead.cc.
   bool MayGoAhead(const Announced& work, const StartOptions& options) const;
-  // Where it leaves neither an error nor `ahead_`, no branch has begun.
+  // If it returns no error and leaves `ahead_` unset, no branch has begun.
   std::optional<WorkError> StartAhead(const Announced& work, const StartOptions& options);
   std::variant<ResultSet, WorkError> ExecuteAhead(Ahead& ahead, const std::string& sql);
-  // As LookAfter, where the branch is prepared already.
+  // Like LookAfter, for a branch that is already prepared.
   std::optional<WorkError> LookAfterPrepared(const std::string& sql,
                                              std::chrono::steady_clock::time_point begun);
 
-  // Without what the last branch has left, and with the timeouts of the next.
+  // Clears the state that the last branch has left, and sets the timeouts of the next.
   std::optional<WorkError> ReadySession(const StartOptions& options);
   std::optional<SqlError> SetCharacteristics(const StartOptions& options);
   WorkError StartFailed(const SqlError& error) const;
   std::optional<WorkError> SetUp(const std::string& defaults_before);
-  // Gives the session up if the resource's primary is known to be another server by now.
+  // Abandons the session if another server is now known to be the resource's primary.
   std::optional<WorkError> RetireIfDemoted();
-  // As ToWorkError; gives the session up if the error comes from a demoted server.
+  // Like ToWorkError, and abandons the session if the error comes from a demoted server.
   WorkError ErrorOf(const SqlError& error, const std::string& what);
   void StopKeeping();
   void Park();
@@ -131,25 +131,25 @@ class MysqlWorkSession final : public WorkSession {
                                            const std::vector<Value>& parameters, RowSink& sink,
                                            bool may_interrupt);
   WorkError TooLarge(const std::string& sql, bool keep_on_error, const std::string& why);
-  // Runs one statement from beginning to end. Rows that the sink does not want are cut off at the
-  // server where `may_interrupt`; then it may be undone.
+  // Runs one statement with all its checks. With `may_interrupt`, the statement is cancelled on the
+  // server when the sink rejects further rows, and may then be undone.
   std::variant<Ran, WorkError> Perform(const std::string& sql, const std::vector<Value>& parameters,
                                        bool keep_on_error, RowSink& sink, bool may_interrupt);
   // Why a statement must not be sent, if so.
   std::optional<WorkError> Refuse(const std::string& sql, bool keep_on_error);
-  // Marks where a statement begins if the server would not undo it by itself. *savepoint: it did.
+  // Sets a savepoint if the server would not undo the statement itself; *savepoint reports that.
   std::optional<WorkError> Mark(const std::string& sql, bool keep_on_error, bool* savepoint);
-  // What became of a statement that failed; undone where keep_on_error can have it.
+  // Handles a failed statement, and undoes it if keep_on_error is set and that is possible.
   WorkError Failed(const std::string& sql, const StatementFailure& failure, bool keep_on_error,
                    bool savepoint);
-  // What must not go on after a statement that went well.
+  // Checks a successful statement for effects that must not persist.
   std::optional<WorkError> LookAfter(const std::string& sql,
                                      std::chrono::steady_clock::time_point begun);
-  // Right after a rollback of the statement.
+  // Call right after a rollback. Fails if the statement wrote to a non-transactional table.
   std::optional<WorkError> RefuseIfNotTakenBack(const std::string& sql,
                                                 std::chrono::steady_clock::time_point begun);
   WorkError StatementFailed(const std::string& sql, WorkError error, bool dooms);
-  // The branch is over, and the session free for another.
+  // Ends the branch's use of the session, which is then free for another.
   void BranchOver();
   std::optional<WorkError> Begin(const StartOptions& options);
   std::vector<std::string> StepsToPrepare() const;
@@ -161,8 +161,9 @@ class MysqlWorkSession final : public WorkSession {
   const ConnectOptions options_;  // Before identity_, which refers to it.
   std::unique_ptr<Connection> connection_;
   IdentityReader identity_;
-  const std::shared_ptr<FinishMemory> memory_;  // Of the resource, whichever lives longer.
-  Evidence evidence_;                           // Which server, and whether there is a witness.
+  // Shared with the resource; either may outlive the other.
+  const std::shared_ptr<FinishMemory> memory_;
+  Evidence evidence_;  // The server's name, and the witness flag.
   const std::shared_ptr<Shared> shared_;
   const uint64_t demotions_;   // Of CurrentServer, before this session found the server writable.
   std::optional<int> parked_;  // Its socket, while PreparedQuota has it.
@@ -177,7 +178,7 @@ class MysqlWorkSession final : public WorkSession {
   SessionTimeouts timeouts_;
   LoginDefaults defaults_;
   Leftovers leftovers_;
-  Routines routines_;  // Behind connection_, on which they are prepared.
+  Routines routines_;  // After connection_, on which they are prepared.
   Announced announced_;
   std::optional<Ahead> ahead_;
 
