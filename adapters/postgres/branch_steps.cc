@@ -44,14 +44,14 @@ std::vector<std::string> StepsToOrder(const StartOptions& options) {
 const std::vector<std::string>& StepsToPrepare(bool with_position) {
   const auto steps = [](const char* position) -> std::vector<std::string> {
     return {
-        // What was deferred runs as the role that did the work.
+        // Deferred checks and triggers run as the role that did the work.
         "SET CONSTRAINTS ALL IMMEDIATE",
-        // Then the user's own role, whatever the branch has done to it, and whatever role its
-        // administrator gives it at login: the role of that moment becomes the owner of what is
-        // prepared, and only the owner may finish it.
+        // Then switch to the user's own role, regardless of the branch's changes and of a default
+        // role at login: the current role becomes the owner of the prepared transaction, and only
+        // the owner may finish it.
         "SET SESSION AUTHORIZATION DEFAULT", "SET ROLE NONE",
-        // For Connection::Reports, and to wait for the standby, whatever the branch has set.
-        // The server evaluates the condition first.
+        // Overrides the branch's settings, for Connection::Reports and to wait for the standby. The
+        // server evaluates the condition first.
         std::string("SELECT pg_catalog.pg_current_xact_id(), ") + kSynchronous + ", " + position +
             " WHERE pg_catalog.set_config('client_min_messages', 'warning', false) <>"
             " pg_catalog.set_config('synchronous_commit', NULL, false)"};

@@ -1,4 +1,4 @@
-// The statements of ours that stand around those of a branch. Pure.
+// The adapter's own statements before and after those of a branch. Pure.
 #pragma once
 
 #include <string>
@@ -12,10 +12,10 @@ std::vector<std::string> BeginSteps(const StartOptions& options);
 // These precede StepsToPrepare.
 std::vector<std::string> StepsToOrder(const StartOptions& options);
 
-// What comes before PREPARE TRANSACTION. The last one selects the transaction's id.
+// The steps before PREPARE TRANSACTION. The last one selects the transaction's id.
 const std::vector<std::string>& StepsToPrepare(bool with_position);
 
-// As one text for the simple protocol.
+// Joins the steps into one query for the simple protocol.
 std::string Joined(const std::vector<std::string>& steps);
 
 }  // namespace assent::adapters::postgres

@@ -50,7 +50,7 @@ FinishReply ReplyOfFinish(std::string_view code) {
   if (has(Condition::kReadOnlyServer)) return FinishReply::kReadOnlyServer;
   if (has(Condition::kFinishRefused)) return FinishReply::kRefused;
   if (has(Condition::kInTransaction)) return FinishReply::kUncleanSession;
-  return FinishReply::kAskAgain;  // 57014 timed out, class 53, and the unforeseen.
+  return FinishReply::kAskAgain;  // 57014 (timeout), class 53, and unexpected errors.
 }
 
 }  // namespace assent::adapters::postgres

@@ -16,17 +16,17 @@ Cause CauseOfStatement(std::string_view code, std::string_view message);
 // PREPARE TRANSACTION.
 Cause CauseOfPrepare(std::string_view code, std::string_view message);
 
-// The SQLSTATE in what libpq says of a refused connection, where the server gave one and libpq was
-// asked to be verbose ("FATAL:  28P01: ..."). Servers translate the rest.
+// The SQLSTATE in libpq's message for a refused connection, if the server sent one and libpq is
+// verbose ("FATAL:  28P01: ..."). Servers translate the rest of the message.
 std::string_view CodeInMessage(std::string_view message);
-// A connection that was refused. What neither code nor text settles is kUnavailable: try again.
+// A refused connection. If neither code nor text identifies the cause, it is kUnavailable: retry.
 Cause CauseOfConnect(std::string_view message);
 
 // What to do about a failed COMMIT PREPARED or ROLLBACK PREPARED.
 enum class FinishReply {
-  kAbsent,          // 42704: a question, which only evidence answers.
-  kAskAgain,        // Busy, cancelled, out of resources; also everything nobody foresaw.
-  kUncleanSession,  // This session can't do it (it is inside a transaction): open another.
+  kAbsent,          // 42704: only evidence can establish the outcome.
+  kAskAgain,        // Busy, cancelled or out of resources; also any unexpected error.
+  kUncleanSession,  // This session is inside a transaction: open another.
   kReadOnlyServer,  // 25006: a standby.
   kRefused,         // Missing privilege, or another database: an administrator must act.
 };

@@ -10,7 +10,7 @@ namespace {
 constexpr uint64_t kCatalogRowsMax = 10'000;
 constexpr std::chrono::minutes kTooManyFor{1};
 
-// Object ids from 16384 on are users'. Any change of a catalog row gives it a new xmin.
+// OIDs from 16384 on belong to user objects. Any change of a catalog row gives it a new xmin.
 constexpr char kFromFunctions[] =
     " FROM pg_catalog.pg_proc WHERE oid >= 16384"
     " AND prolang = (SELECT oid FROM pg_catalog.pg_language WHERE lanname = 'plpgsql')";

@@ -15,10 +15,10 @@ namespace assent::adapters::postgres {
 // Shared by the sessions of a server. Thread-safe.
 class ColumnWatch {
  public:
-  // A digest of those columns; empty if there are none. Nothing if compiled functions can't be
-  // trusted: the server does not answer, a column has different types in different schemas, or
-  // there are so many that a new connection is cheaper. Also discards the session's plans, in which
-  // functions keep constants and the types of record fields.
+  // A digest of those columns; empty if there are none. Returns nullopt if compiled functions can't
+  // be trusted: the query fails, a column has different types in different schemas, or there are so
+  // many that a new connection is cheaper. Also discards the session's plans, in which functions
+  // keep constants and the types of record fields.
   std::optional<std::string> Read(Connection& connection) EXCLUDES(mutex_);
   // The digest that was read last.
   std::optional<std::string> last() const EXCLUDES(mutex_);

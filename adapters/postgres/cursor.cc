@@ -12,7 +12,7 @@ constexpr char kName[] = "assent_stream";
 }  // namespace
 
 size_t NextBatchRows(size_t rows, size_t row_bytes_max) {
-  // Not at once from a few small rows to very many.
+  // Grow gradually: a few small rows must not lead to a very large batch.
   constexpr size_t kGrowth = 8;
   const size_t fit = kBatchBytes / std::max<size_t>(row_bytes_max, 1);
   return std::clamp<size_t>(std::min(fit, rows * kGrowth), 1, kBatchRowsMax);

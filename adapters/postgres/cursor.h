@@ -1,4 +1,4 @@
-// Rows of one query, a batch at a time, through a cursor of the server.
+// Reads the rows of one query in batches, through a server-side cursor.
 #pragma once
 
 #include <cstddef>
@@ -8,24 +8,24 @@
 
 namespace assent::adapters::postgres {
 
-// How many rows to ask for next, when the last `rows` rows had `bytes` together, the largest of
-// them `row_bytes_max`. A batch is meant to have kBatchBytes. Nobody knows the rows to come: if
-// they are as large as those before, it has no more; it can have more only as far as they grow.
+// The size of the next batch, given that the last had `rows` rows of at most `row_bytes_max` bytes
+// each. The target is kBatchBytes, which a batch exceeds only to the extent that its rows are
+// larger than the previous ones.
 size_t NextBatchRows(size_t rows, size_t row_bytes_max);
 
 inline constexpr size_t kFirstBatchRows = 8;
 inline constexpr size_t kBatchRowsMax = 1024;
 inline constexpr size_t kBatchBytes = 256 << 10;
 
-// Within a transaction. Rolling back to before Open closes it, as the end of the transaction does;
-// so there is no need to Close after a failure.
+// Use inside a transaction. A rollback to a point before Open closes it, as does the end of the
+// transaction, so Close is not needed after a failure.
 class Cursor {
  public:
   explicit Cursor(Connection& connection) : connection_(connection) {}
 
-  // Fails for statements that no cursor takes, before they do anything.
+  // Fails without side effects for a statement that DECLARE CURSOR does not accept.
   Outcome<PgResult> Open(const std::string& sql, const Parameters& parameters);
-  // Some more rows; the last of all if at_end() then.
+  // The next batch, which is the last if at_end() is then true.
   Outcome<PgResult> Fetch();
   Outcome<PgResult> Close();
 

@@ -8,7 +8,7 @@ namespace {
 
 constexpr uint32_t kSubstituteBit = 1U << 31U;
 
-// Takes "<key>=<digits>" and the space behind it from the front of `text`.
+// Removes "<key><digits>" from the front of `text`, and returns the digits.
 std::optional<std::string_view> TakeNumber(std::string_view& text, std::string_view key) {
   if (!text.starts_with(key)) return std::nullopt;
   text.remove_prefix(key.size());
@@ -72,7 +72,7 @@ bool SurelyReached(const XidEvidence& evidence, uint32_t timeline) {
 }
 
 uint64_t WidenXid(uint32_t xid, uint64_t next_xid) {
-  // The difference modulo 2^32, read as a signed number, is the true one: wraparound drops out.
+  // The difference modulo 2^32, read as a signed number, is correct across wraparound.
   return next_xid + static_cast<int32_t>(xid - static_cast<uint32_t>(next_xid));
 }
 

@@ -1,4 +1,4 @@
-// Evidence of a vote: which transaction, on which data. Pure.
+// The evidence of a vote, which identifies the transaction and the database. Pure.
 #pragma once
 
 #include <cstdint>
@@ -10,8 +10,8 @@
 
 namespace assent::adapters::postgres {
 
-// "sys=<system identifier> db=<oid>": the same for as long as it is the same data. A standby and a
-// restored backup carry the same one, so it must be read together with pg_is_in_recovery().
+// "sys=<system identifier> db=<oid>": stable for as long as the data is the same. A standby and a
+// restored backup have the same identity, so it must be read together with pg_is_in_recovery().
 struct ServerIdentity {
   std::string system;
   std::string database;
@@ -20,14 +20,14 @@ struct ServerIdentity {
 };
 std::string ToString(const ServerIdentity& identity);
 
-// "xid=<64-bit xid> sys=<system identifier> db=<oid> tli=<timeline>", and for app-held branches
-// what WithHolder adds.
+// "xid=<64-bit xid> sys=<system identifier> db=<oid> tli=<timeline>", plus the suffix of WithHolder
+// for app-held branches.
 //
-// The timeline, since a failover or restore that loses the end of the log gives lost xids to other
-// transactions: what the server then says of the xid may be about another transaction.
+// The timeline is included because a failover or restore that loses the end of the WAL reassigns
+// the lost xids: the xid's status may then describe another transaction.
 //
-// The timeline of a vote that waited for a synchronous standby has a zero before it ("tli=07"),
-// which agents that know nothing of it read as the same number.
+// The timeline of a vote that waited for a synchronous standby has a leading zero ("tli=07").
+// Agents that don't know this convention read the same number.
 struct XidEvidence {
   uint64_t xid = 0;
   ServerIdentity identity;
@@ -38,7 +38,7 @@ struct XidEvidence {
   bool operator==(const XidEvidence&) const = default;
 };
 std::string ToString(const XidEvidence& evidence);
-// Nothing for any other text.
+// Returns nullopt for any other text.
 std::optional<XidEvidence> ParseEvidence(const std::string& text);
 
 // Stands in for the timeline of a server that refuses the WAL functions. A primary keeps its
@@ -49,8 +49,8 @@ uint32_t SubstituteTimeline(std::string_view start_time);
 bool IsSubstituteTimeline(uint32_t timeline);
 
 // Whether a primary on `timeline` must have had the branch, so that its absence means that it has
-// ended there. A failover to a standby that was not synchronous may have lost it. One that was has
-// the vote, but nobody knows that of a standby that takes over from that one.
+// ended there. A failover to an asynchronous standby may have lost it. A synchronous standby has
+// the vote, but that is not known of a standby that succeeds it in turn.
 bool SurelyReached(const XidEvidence& evidence, uint32_t timeline);
 
 // pg_prepared_xacts shows 32 bits of the xid. The full one is the one nearest to `next_xid` (64

@@ -15,7 +15,7 @@
 namespace assent::adapters::postgres {
 namespace {
 
-// What is prepared, of whatever program and database: all share the slots.
+// Counts the prepared transactions of all programs and databases, which share the slots.
 Status ReadClockAndCount(Connection& connection, Examination* to) {
   const auto before = std::chrono::system_clock::now();
   const auto answer = connection.Run(

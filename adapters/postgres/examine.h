@@ -1,4 +1,4 @@
-// Tries a PostgreSQL for real.
+// Tests a live PostgreSQL server.
 #pragma once
 
 #include <memory>
@@ -8,8 +8,8 @@
 
 namespace assent::adapters::postgres {
 
-// See ResourceManager::Examine. On a connection of Purpose::kFinish, opened with these options;
-// their time limits are those of one step.
+// See ResourceManager::Examine. `connection` has Purpose::kFinish and was opened with `options`,
+// whose timeouts apply to each step.
 Result<Examination> Examine(std::unique_ptr<Connection> connection, const ConnectOptions& options);
 
 }  // namespace assent::adapters::postgres

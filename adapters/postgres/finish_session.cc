@@ -20,7 +20,7 @@ namespace assent::adapters::postgres {
 namespace {
 
 constexpr char kDenied[] = "42501";
-// And on which timeline that is.
+// The end of the WAL, and its timeline.
 constexpr char kLogEnd[] =
     "SELECT lsn, ('x' || left(pg_walfile_name(lsn), 8))::bit(32)::int"
     " FROM pg_current_wal_insert_lsn() lsn";
@@ -35,9 +35,9 @@ std::string VerbOf(Decision decision, const Gid& gid) {
          PostgresLiteral(gid);
 }
 
-// To end a branch, the server looks for it from the start of the list, and then puts the last one
-// in its place (LockGXact and RemoveGXact in twophase.c). In this order it always finds it near the
-// start, however many there are.
+// To finish a branch, the server searches its list from the start, and then moves the last entry
+// into the gap (LockGXact and RemoveGXact in twophase.c). In this order it always finds the branch
+// near the start, however long the list is.
 void SortForEnding(std::vector<PreparedBranch>* branches) {
   constexpr ptrdiff_t kNear = 64;
   if (std::ssize(*branches) > kNear) std::reverse(branches->begin() + kNear, branches->end());
@@ -82,8 +82,8 @@ FinishAnswer PostgresFinishSession::Rollback(const Gid& gid, const Evidence& evi
   return Do(TaskOf(order));
 }
 
-// What is usual costs one exchange for all. Whatever else the server says is looked into by itself,
-// where the verb is sent again: it is idempotent.
+// In the common case, one round trip serves all orders. After any other reply, that order is
+// handled individually and its statement is sent again, which is idempotent.
 std::vector<FinishAnswer> PostgresFinishSession::FinishAll(const std::vector<FinishOrder>& orders) {
   std::vector<std::string> verbs;
   for (const FinishOrder& order : orders) {
@@ -102,7 +102,7 @@ std::vector<FinishAnswer> PostgresFinishSession::FinishAll(const std::vector<Fin
     }
   }
   std::vector<FinishAnswer> answers;
-  // The server does not say which of them it was that did not wait for the standby.
+  // The server does not report which of the statements did not wait for the standby.
   const bool unreplicated = connection_->reports().unreplicated;
   for (size_t i = 0; i < orders.size(); ++i) {
     const Task task = TaskOf(orders[i]);
@@ -161,7 +161,7 @@ FinishAnswer PostgresFinishSession::DoneAnswer(const Task& task, bool unreplicat
   }
   if (task.decision != Decision::kCommit || !unreplicated)
     return Answer(task, Finish::kDone, "done");
-  // A failover would bring the prepared branch back. Who asks again waits for the standby.
+  // A failover would bring the prepared branch back. The retry waits for the standby.
   return Answer(task, Finish::kTransient,
                 "done locally, but the wait for the synchronous standby was interrupted");
 }
@@ -195,7 +195,7 @@ FinishAnswer PostgresFinishSession::Do(const Task& task) {
     case FinishReply::kAbsent:
       return NoEffect(ExplainAbsence(task));
     case FinishReply::kReadOnlyServer:
-      // Nothing but recovery makes a server refuse this verb as read-only.
+      // Only a server in recovery refuses this statement as read-only.
       connection_->Drop();
       return NoEffect(AskAgain(task, failure));
     case FinishReply::kUncleanSession:
@@ -250,8 +250,8 @@ Outcome<std::string> PostgresFinishSession::WhyNotPrimary() {
   return WhyStandby();
 }
 
-// A standby lists nothing, whatever its primary holds. A primary never turns into a standby under a
-// live session, so what is asked after this is the primary's word.
+// A standby lists nothing, whatever its primary holds. A primary never becomes a standby during a
+// session, so later queries on this session are also answered by a primary.
 std::string PostgresFinishSession::WhyStandby() const {
   if (!server_.in_recovery) return "";
   return "the server (" + ToString(server_.identity) +
@@ -297,11 +297,11 @@ FinishAnswer PostgresFinishSession::ExplainAbsence(const Task& task) {
         task, task.decision == Decision::kCommit ? Finish::kHeuristicRollback : Finish::kDone,
         "not found; the server was promoted without having received its PREPARE", "42704");
   }
-  // A transaction leaves the listing only after its end is recorded, so this word is the last one.
+  // A transaction leaves the listing only after its outcome is recorded, so this status is final.
   auto status =
       connection_->Run("SELECT pg_xact_status('" + std::to_string(evidence->xid) + "'::xid8)");
   if (auto* failure = std::get_if<Failure>(&status)) {
-    // 22023: this server has not reached the xid, so its data holds nothing of it.
+    // 22023: this server has not reached the xid, so it has no changes of that transaction.
     if (failure->code == "22023") return FromStatus(task, *evidence, "aborted");
     return AskAgain(task, *failure);
   }
@@ -358,9 +358,9 @@ FinishAnswer PostgresFinishSession::WithoutStatus(const Task& task, const std::s
   std::string detail = "not found; " + why;
   const auto evidence = EvidenceOf(task);
   const Holder holder = evidence ? evidence->holder : Holder::kAgent;
-  // What was sent to the server before this one may have been lost with the vote. Of a branch that
-  // its application commits nobody may have noted where the vote stands: there absence counts as
-  // that commit.
+  // A statement sent to the previous server may have been lost together with the vote. For a branch
+  // that its application commits, the vote's WAL position may never have been recorded; its absence
+  // then counts as that commit.
   const bool lost = evidence && (holder != Holder::kAppFinishes || HistoryUnknown(*evidence)) &&
                     !SurelyReached(*evidence, server_.timeline);
   if (task.decision == Decision::kCommit && lost) {
@@ -398,11 +398,11 @@ Result<std::vector<PreparedBranch>> PostgresFinishSession::Recover() {
     return ToStatus(what, *failure);
   }
   if (const std::string& problem = std::get<std::string>(why); !problem.empty()) {
-    connection_->Drop();  // Its name may lead to the new primary.
+    connection_->Drop();  // Its address may now lead to the new primary.
     return Unavailable(what + problem);
   }
 
-  // The snapshot within a SELECT of its own: as a column it is made anew for each row, and sorts
+  // The snapshot is in a subquery: as a plain column it would be computed for each row, and sort
   // all prepared transactions each time.
   auto answer = connection_->Run(
       "SELECT gid, transaction::text, (SELECT pg_snapshot_xmax(pg_current_snapshot()))::text,"
@@ -448,7 +448,7 @@ Result<std::vector<PreparedBranch>> PostgresFinishSession::Recover() {
 
 void PostgresFinishSession::EndTrials(const std::vector<std::string>& listed) {
   for (const std::string& trial : left_trials_.Due(listed, std::chrono::steady_clock::now())) {
-    // In vain: it is listed again, and its turn comes.
+    // After a failure it stays listed, and is retried.
     const std::string literal = PostgresTrialLiteral(trial);
     const auto missing = BecomeOwner(literal);
     if (const auto* grant = std::get_if<std::string>(&missing);
@@ -480,11 +480,11 @@ Result<std::vector<PrepareAnswer>> PostgresFinishSession::LookUp(
   server_ = look.server;
   positions_->Saw(server_);
   if (std::string why = WhyStandby(); !why.empty()) {
-    connection_->Drop();  // Its name may lead to the new primary.
+    connection_->Drop();  // Its address may now lead to the new primary.
     return Unavailable(what + why);
   }
   if (Status confirmed = ConfirmReplicated(); !confirmed.ok()) return confirmed;
-  // Who gave up the standby meanwhile has let us go without a warning.
+  // If synchronous replication was turned off meanwhile, the wait ended without a warning.
   if (look.server.synchronous) look.server.synchronous = connection_->IsSynchronous();
   std::vector<PrepareAnswer> votes;
   for (const AppHeldBranch& branch : branches) {
@@ -497,9 +497,9 @@ Result<std::vector<PrepareAnswer>> PostgresFinishSession::LookUp(
   return votes;
 }
 
-// A branch is listed before its PREPARE has waited for the standby, and stays listed when that wait
-// was broken off, which its application hears as a warning only. So we write something behind it
-// and wait for that. (An empty transaction would not wait.)
+// A branch is listed before its PREPARE has waited for the standby. It stays listed if that wait is
+// interrupted, which its application sees only as a warning. So we write a later WAL record and
+// wait for that. (An empty transaction would not wait.)
 Status PostgresFinishSession::ConfirmReplicated() {
   if (!server_.synchronous) return Ok();
   const std::string what = "waiting for the synchronous standby of " + resource_ + ": ";
@@ -512,7 +512,7 @@ Status PostgresFinishSession::ConfirmReplicated() {
 }
 
 Evidence PostgresFinishSession::SessionEvidence(const AppHeldBranch&) {
-  return {};  // A prepared branch has left its session.
+  return {};  // A prepared branch is detached from its session.
 }
 
 Status PostgresFinishSession::CheckRole(const std::string& role) {

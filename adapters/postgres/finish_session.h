@@ -1,8 +1,8 @@
 // Phase two and recovery.
 //
-// How "no such gid" (42704) is answered. First the server must be a primary, and for evidence that
-// names one, the one named: else ask again, on a new session (a name may lead to another server
-// after a failover). Then the listing: listed is busy. Then, by the verb:
+// "No such gid" (42704) is resolved as follows. The server must be a primary, and the one that the
+// evidence names, if any; otherwise the caller retries on a new session, because the address may
+// lead to another server after a failover. If the gid is listed, the branch is busy. Otherwise:
 //
 //   evidence               pg_xact_status   Commit                        Rollback
 //   with this xid          committed        kDone                         kHeuristicCommit
@@ -14,19 +14,20 @@
 //   none                   -                as above                      kDone
 //   not readable           -                as above                      kHazard
 //
-// "In the future" is an xid that this server has not reached, so nothing here was done by it: the
-// server came back from a backup, or took over without the end of the log. "Committed" on another
-// timeline than the vote's counts as forgotten: the xid may have been lost, and given to another.
-// Then the journal counts only if the vote had waited for a synchronous standby: the server that it
-// speaks of may have taken the branch and its end along. Otherwise Commit is kHazard. All this only
-// where nobody knows whether the new primary has received the vote (vote_positions.h): if it has,
-// it is asked as the old one would be, and if it has not, the branch counts as aborted. (A server
-// set back by copying its disk keeps the timeline; nothing here can notice that.)
+// "In the future" means that this server has not reached the xid, so it has no changes of that
+// transaction: it was restored from a backup, or promoted without the end of the WAL. "Committed"
+// on a timeline other than the vote's counts as forgotten, because the xid may have been lost and
+// reassigned. The journal then counts only if the vote waited for a synchronous standby: both the
+// branch and its commit may have been lost with the old server. Otherwise Commit is kHazard. These
+// rules apply only if it is unknown whether the new primary has received the vote
+// (vote_positions.h). If it has, it is queried like the old one; if it has not, the branch counts
+// as aborted. (A server restored from a disk copy keeps its timeline, which can't be detected
+// here.)
 //
-// Rollback without evidence of a gid that is not there is kDone, and no hazard: who got a YES holds
-// its evidence, so without evidence there was no YES from here; the branch never prepared, or was
-// rolled back by an earlier duplicate of the same verb (protocols.md 4.2, GONE). A caller that
-// holds evidence must pass it, or a commit by hand goes unnoticed.
+// Rollback of an absent gid without evidence is kDone, not a hazard. A caller that received a YES
+// has its evidence, so there was no YES from this server: the branch was never prepared, or an
+// earlier duplicate of the request rolled it back (protocols.md 4.2, GONE). A caller that has
+// evidence must pass it, or a manual commit goes unnoticed.
 #pragma once
 
 #include <memory>
@@ -65,7 +66,7 @@ class PostgresFinishSession final : public FinishSession {
   Result<history::Report> CheckHistory(const history::Query& query) override;
 
  private:
-  // One verb on one gid, as it goes through the functions below.
+  // One operation on one gid, as passed to the functions below.
   struct Task {
     Decision decision;
     const Gid& gid;
@@ -76,18 +77,18 @@ class PostgresFinishSession final : public FinishSession {
 
   Task TaskOf(const FinishOrder& order) const;
   FinishAnswer Do(const Task& task);
-  // Votes of applications and of other agents, of which nobody here knows where they stand in the
-  // log. They stand before its end when they are committed, which is asked for with the verbs: the
-  // answers to those may be lost with the server.
+  // Votes of applications and other agents, whose WAL positions this agent does not know. They
+  // precede the end of the WAL at commit time. That position is queried together with the commits,
+  // whose replies may be lost if the server fails.
   std::vector<XidEvidence> UnnotedVotes(const std::vector<FinishOrder>& orders) const;
   void NoteVotes(const std::vector<XidEvidence>& votes, const Outcome<PgResult>& log_end);
-  // The verb has been carried out.
+  // The result after the statement has succeeded.
   FinishAnswer DoneAnswer(const Task& task, bool unreplicated) const;
-  // The gid is not there: why?
+  // Determines why the gid is absent.
   FinishAnswer ExplainAbsence(const Task& task);
-  // As the server knows it, once WhyNotPrimary() has asked.
+  // The vote's evidence after VotePositions::AsKnownTo. Call WhyNotPrimary() first.
   std::optional<XidEvidence> EvidenceOf(const Task& task) const;
-  // No WAL function tells how the server's history relates to that of the vote.
+  // True if, without the WAL functions, the server's history can't be compared with the vote's.
   bool HistoryUnknown(const XidEvidence& vote) const;
   FinishAnswer FromStatus(const Task& task, const XidEvidence& evidence, const std::string& status);
   FinishAnswer WithoutStatus(const Task& task, const std::string& why);
@@ -95,20 +96,19 @@ class PostgresFinishSession final : public FinishSession {
                       const std::string& code = "") const;
   FinishAnswer AskAgain(const Task& task, const Failure& failure) const;
 
-  // SET ROLE to the role that owns the branch, and back. The role stays until another is needed:
-  // branches of one application come one after the other. What BecomeOwner returns is what is
-  // missing; empty: it is done, or the branch is not listed any more.
+  // SET ROLE to the branch's owner, and back. The role stays set until another is needed, because
+  // the branches of one application tend to be consecutive. BecomeOwner describes the missing
+  // privilege; an empty result means success, or that the branch is no longer listed.
   Outcome<std::string> BecomeOwner(const std::string& literal);
   std::optional<Failure> BecomeSelf();
 
-  // Rolls back what an examination left behind.
+  // Rolls back the trials that an examination has abandoned.
   void EndTrials(const std::vector<std::string>& listed);
 
-  // Why nothing may be concluded from what this server lacks; empty: it may.
+  // Why an absence on this server proves nothing; empty if the server is a primary.
   Outcome<std::string> WhyNotPrimary();
   std::string WhyStandby() const;
-  // UNAVAILABLE unless the synchronous standby, if there is one, has all that was written up to
-  // now.
+  // UNAVAILABLE unless the synchronous standby, if there is one, has all WAL written so far.
   Status ConfirmReplicated();
 
   const std::string cluster_;
@@ -117,9 +117,9 @@ class PostgresFinishSession final : public FinishSession {
   std::unique_ptr<Connection> connection_;
   const std::shared_ptr<VotePositions> positions_;
   bool look_up_prepared_ = false;
-  std::string role_;  // Current, quoted; empty: the user's own.
+  std::string role_;  // The current role, quoted; empty for the user's own.
   LeftTrials left_trials_;
-  ServerFacts server_;  // Once WhyNotPrimary() has asked.
+  ServerFacts server_;  // Set by WhyNotPrimary().
 };
 
 }  // namespace assent::adapters::postgres

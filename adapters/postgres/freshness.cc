@@ -49,7 +49,7 @@ std::optional<Failure> Freshness::LearnDefaults(Connection& connection, const st
                                          ? "false"
                                          : "EXISTS (SELECT FROM pg_catalog.pg_event_trigger"
                                            " WHERE evtevent = 'login' AND evtenabled <> 'D')";
-  // Its value holds no user's text. The load time is that of each process, and not comparable
+  // Its value contains no user-supplied text. The load time is per process, and not comparable
   // between sessions.
   const std::string defaults = "pg_catalog.concat(ARRAY(SELECT xmin" + rows +
                                "), pg_catalog.pg_has_role(session_user, current_user, 'member'), " +

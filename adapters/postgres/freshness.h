@@ -1,5 +1,5 @@
-// Whether a session that has been reset still equals a new connection. A reset returns to the
-// defaults of the session's login, not to today's, and some state survives every reset.
+// Checks whether a session that has been reset still equals a new connection. A reset restores the
+// defaults of the session's login, not the current ones, and some state survives every reset.
 #pragma once
 
 #include <chrono>
@@ -15,7 +15,7 @@
 
 namespace assent::adapters::postgres {
 
-// Of one session. Not thread-safe.
+// One for each session. Not thread-safe.
 class Freshness {
  public:
   // Shared by the sessions of a server.
@@ -30,14 +30,14 @@ class Freshness {
   std::optional<Failure> Learn(Connection& connection, const ServerFacts& server);
 
   void NoteStatement(const std::string& sql, const std::vector<Value>& parameters);
-  // `result`: of the last of ForgetSteps.
+  // `result` is that of the last of ForgetSteps.
   void NoteReset(const PgResult& result);
 
   // Before each branch, with its announced statements or null: why the session must be replaced.
   std::optional<std::string> WhyOutdated(Connection& connection,
                                          const std::vector<Statement>* announced);
-  // To be sent right behind BEGIN. They fail with kDefaultsChanged if the defaults of the
-  // role, the database or the server have changed, so that the server skips the branch.
+  // Send these right after BEGIN. They fail with kDefaultsChanged if the defaults of the role, the
+  // database or the server have changed, so that the server skips the branch.
   const std::vector<std::string>& guard_steps() const { return guard_steps_; }
   static constexpr char kDefaultsChanged[] = "22P02";
   // After PREPARE: a column has changed during the branch, whose functions were compiled before.

@@ -42,12 +42,12 @@ std::string BranchesSql(const std::string& gids) {
          ")";
 }
 
-// The server takes both views for short, and would go through all locks for each branch.
+// The planner underestimates the size of both views, and would scan all locks for each branch.
 constexpr char kPlanForMany[] = "SET LOCAL enable_nestloop = off";
 
-// A prepared branch keeps the virtual id of its session, or has another after a restart; the lock
-// on its own transaction id tells which. Indexes are locked like their tables, and say nothing
-// more.
+// A prepared branch keeps its session's virtual transaction id, or has another after a restart; the
+// lock on its own transaction id shows which. Index locks mirror those of their tables, and add no
+// information.
 std::string LocksSql(const std::string& gids) {
   return "WITH held AS MATERIALIZED (SELECT * FROM pg_locks WHERE granted AND pid IS NULL)"
          " SELECT p.gid, " +
@@ -75,8 +75,8 @@ std::string BlockedSessionsSql() {
          " WHERE NOT w.granted LIMIT 1000";
 }
 
-// An xid that the server has not reached can't have been committed there. Asked after the listing,
-// which a transaction leaves only when its end is recorded.
+// An xid that the server has not reached can't have committed there. Run this after the listing,
+// which a transaction leaves only when its outcome is recorded.
 std::string StatusSql(const std::vector<InspectedBranch>& branches) {
   return "SELECT e, CASE WHEN e::xid8 >= (SELECT pg_snapshot_xmax(pg_current_snapshot())) THEN "
          "'aborted'"
@@ -104,7 +104,7 @@ void JudgeAbsence(InspectedBranch branch, const ServerFacts& server, const VoteP
   if (!evidence) return JudgeByJournal(branch, "not listed, and no vote is known", to);
   const bool lost = positions.Has(server, branch.gid, *evidence) == Reached::kNo;
   evidence = positions.AsKnownTo(server, branch.gid, *evidence);
-  // What the journal says was done on a server that may have taken it along.
+  // The journal's entry refers to a server whose commit may have been lost in a failover.
   if (!SurelyReached(*evidence, server.timeline)) branch.journal = JournalWord::kNothing;
   if (evidence->identity != server.identity) {
     to->evidence = "not listed, but it was prepared on " + ToString(evidence->identity) +
@@ -147,7 +147,7 @@ Status LookFailed(const std::string& what, const Failure& failure) {
                                      : Unavailable(what + failure.Text());
 }
 
-// What the statements of one question answered, read into the inspections.
+// Reads the results of one request's queries into the inspections.
 class Reader {
  public:
   Reader(const InspectRequest& request, const ConnectOptions& options)
@@ -250,7 +250,7 @@ std::vector<std::vector<size_t>> WaitersOf(size_t branches, const std::vector<Br
   std::unordered_map<std::string_view, std::vector<const BranchLock*>> by_object;
   for (const BranchLock& lock : locks) by_object[lock.object].push_back(&lock);
   std::vector<std::set<size_t>> found(branches);
-  std::unordered_map<int, std::vector<size_t>> behind;  // Who waits for this session.
+  std::unordered_map<int, std::vector<size_t>> behind;  // The waiters for each session.
   for (size_t i = 0; i < waiters.size(); ++i) {
     bool by_branch = false;
     for (int blocker : waiters[i].blockers) {

@@ -1,4 +1,5 @@
-// What PostgreSQL tells an operator of prepared branches: how they ended, their locks, who waits.
+// Inspects prepared branches on PostgreSQL for an operator: their outcomes, their locks and the
+// sessions that wait for them.
 #pragma once
 
 #include <string>
@@ -16,21 +17,21 @@ Result<std::vector<branch::Inspection>> Inspect(Connection& connection,
                                                 VotePositions& positions,
                                                 const InspectRequest& request);
 
-// ---- Who waits for whom. Pure -------------------------------------------------------------------
+// ---- The wait graph. Pure -----------------------------------------------------------------------
 
 struct BranchLock {
-  size_t branch = 0;   // Of those that are inspected.
-  std::string object;  // What is locked, as pg_locks names it.
+  size_t branch = 0;   // Index among the inspected branches.
+  std::string object;  // The locked object, as pg_locks names it.
   std::string mode;
 };
 struct Waiter {
   int pid = 0;
-  std::string object;  // What it waits for.
+  std::string object;  // The object that it waits for.
   std::string mode;
-  std::vector<int> blockers;  // As pg_blocking_pids() answers: 0 stands for any prepared branch.
+  std::vector<int> blockers;  // From pg_blocking_pids(): 0 stands for any prepared branch.
 };
-// For each branch the waiters, by index, that go on only when it has ended: those whom its locks
-// keep waiting, and whoever waits behind them.
+// For each branch, the indexes of the waiters that can't proceed until it ends: those that its
+// locks block, directly or through other waiters.
 std::vector<std::vector<size_t>> WaitersOf(size_t branches, const std::vector<BranchLock>& locks,
                                            const std::vector<Waiter>& waiters);
 

@@ -13,8 +13,8 @@ namespace {
 
 using branch::LockWait;
 
-// Names the wait of the row `w` of pg_locks. PostgreSQL 13 has no waitstart: there a session has to
-// wait for the same lock in the same transaction.
+// Identifies the wait of the pg_locks row `w`. PostgreSQL 13 has no waitstart, so there only the
+// lock and the transaction identify it.
 std::string NameOf() {
   return "concat_ws('/', to_jsonb(w) ->> 'waitstart', w.virtualtransaction, " + ObjectOf("w") + ")";
 }
@@ -28,9 +28,9 @@ std::string WaitersSql() {
          " ORDER BY to_jsonb(w) ->> 'waitstart' COLLATE \"C\", w.pid LIMIT 1000";
 }
 
-// What prepared branches hold of that for which somebody waits, and what sessions do that wait
-// themselves. A branch keeps the virtual id of its session, or has another after a restart; the
-// lock on its own transaction id tells which.
+// The granted locks on contended objects that are held by prepared branches, or by sessions that
+// are themselves waiting. A branch keeps its session's virtual transaction id, or has another after
+// a restart; the lock on its own transaction id shows which.
 std::string HeldSql() {
   return "WITH l AS MATERIALIZED (SELECT * FROM pg_locks), w AS MATERIALIZED (SELECT DISTINCT " +
          ObjectOf("l") + " AS object FROM l WHERE NOT granted)" +
@@ -56,7 +56,7 @@ struct Queued {
   std::string_view mode;
 };
 
-// One look, and what it says of those whom pg_blocking_pids() names.
+// One sample of the lock queues, used to classify the blockers from pg_blocking_pids().
 class Queues {
  public:
   Queues(const PgResult& waiters, const PgResult& held) {
@@ -80,12 +80,12 @@ class Queues {
 
   // The longest waits first.
   const std::vector<Queued>& waiters() const { return waiters_; }
-  // Those among `blockers` who hold what it waits for, and the nearest of those before it in the
-  // queue: through him all others are found.
+  // The `blockers` that hold the requested lock, and the nearest one ahead of the waiter in the
+  // queue, through which all others are reachable.
   std::vector<int> Nearest(const Queued& waiter, std::vector<int> blockers) const {
     std::sort(blockers.begin(), blockers.end());
     blockers.erase(std::unique(blockers.begin(), blockers.end()), blockers.end());
-    int nearest = -1;  // Place among the waiters.
+    int nearest = -1;  // Index in waiters_.
     std::erase_if(blockers, [&](int pid) {
       const auto place = places_.find(pid);
       if (place == places_.end() || Holds(pid, waiter)) return false;
@@ -96,7 +96,7 @@ class Queues {
     if (nearest >= 0) blockers.push_back(waiters_[static_cast<size_t>(nearest)].pid);
     return blockers;
   }
-  // Prepared branches that hold what it waits for.
+  // The prepared branches that hold a conflicting lock.
   std::vector<Gid> Prepared(const Queued& waiter) const {
     std::vector<Gid> gids;
     const auto held = held_.find(waiter.object);

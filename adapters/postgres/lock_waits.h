@@ -1,5 +1,4 @@
-// Which sessions of PostgreSQL wait for which others, and for which prepared branches. No right is
-// needed for that.
+// Reads PostgreSQL's lock waits, for sessions and for prepared branches. That needs no privilege.
 #pragma once
 
 #include <vector>

@@ -10,8 +10,8 @@
 namespace assent::adapters::postgres {
 namespace {
 
-// Weakest first, each with the bits of those that it conflicts with: "Conflicting Lock Modes" in
-// PostgreSQL's manual.
+// Weakest first, each with a bit mask of the modes that it conflicts with: "Conflicting Lock Modes"
+// in PostgreSQL's manual.
 struct Mode {
   std::string_view name;
   uint8_t conflicts;
@@ -29,7 +29,7 @@ std::optional<size_t> ModeOf(std::string_view name) {
   for (size_t i = 0; i < kModes.size(); ++i) {
     if (kModes[i].name == name) return i;
   }
-  return std::nullopt;  // SIReadLock keeps nobody waiting.
+  return std::nullopt;  // SIReadLock never blocks.
 }
 
 }  // namespace

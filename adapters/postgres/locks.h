@@ -1,4 +1,4 @@
-// How pg_locks is read.
+// Helpers for reading pg_locks.
 #pragma once
 
 #include <string>
@@ -7,13 +7,13 @@
 
 namespace assent::adapters::postgres {
 
-// Whether who wants a lock has to wait for who holds it, by their modes.
+// Whether a request in mode `wanted` must wait for a lock held in mode `held`.
 bool Conflict(std::string_view held, std::string_view wanted);
 
-// SQL of one column: what is locked by the row `lock` of pg_locks.
+// An SQL expression for the object that the pg_locks row `lock` refers to.
 std::string ObjectOf(const std::string& lock);
 
-// The array of pg_blocking_pids(), joined with commas. 0 stands for any prepared branch.
+// Parses the comma-separated result of pg_blocking_pids(). 0 stands for any prepared branch.
 std::vector<int> ReadPids(std::string_view text);
 
 }  // namespace assent::adapters::postgres

@@ -9,7 +9,7 @@
 
 namespace assent::adapters::postgres {
 std::string PrepareLookUp(bool reads_wal) {
-  // At least one row, whatever is listed.
+  // Returns at least one row, even if nothing is listed.
   return "PREPARE assent_look_up(text[]) AS SELECT " + FactsColumns(reads_wal) +
          ", current_database(), (SELECT pg_snapshot_xmax(pg_current_snapshot()))::text,"
          " p.gid, p.transaction::text, p.database, p.database = current_database(), " +
@@ -19,7 +19,7 @@ std::string PrepareLookUp(bool reads_wal) {
 }
 
 std::string RunLookUp(const std::vector<AppHeldBranch>& branches) {
-  std::string gtrids;  // No character of theirs needs quoting in an array.
+  std::string gtrids;  // No character of a gtrid needs quoting in an array.
   for (const AppHeldBranch& branch : branches) {
     gtrids += (gtrids.empty() ? "" : ",") + ToString(branch.gid.gtrid);
   }

@@ -1,5 +1,5 @@
-// The votes for app-held branches: one query for all of them, which also proves that the server is
-// a primary and tells which one.
+// The votes of app-held branches. One query serves all of them, and also identifies the server and
+// verifies that it is a primary.
 #pragma once
 
 #include <cstdint>
@@ -17,19 +17,19 @@ struct ListedBranch {
   uint64_t xid = 0;
   std::string database;
   bool in_this_database = false;
-  bool may_end = false;  // By this user, under the owner's role.
-  std::string grant;     // What would allow it.
+  bool may_end = false;  // This user may finish it, under the owner's role.
+  std::string grant;     // The GRANT that would allow that.
 };
 
 struct Look {
   ServerFacts server;
   std::string database;
-  // What is listed of the transactions that were asked about, in all databases of the server.
+  // The listed branches of the requested transactions, in all databases of the server.
   std::unordered_map<Gtrid, std::vector<ListedBranch>> listed;
 };
 
-// Prepared once in each session, since planning it costs many times what running it does; then run
-// for the transactions that are asked about.
+// The query is prepared once per session, because planning it costs many times more than running
+// it. It is then run for the requested transactions.
 std::string PrepareLookUp(bool reads_wal);
 std::string RunLookUp(const std::vector<AppHeldBranch>& branches);
 Look ReadLook(const PgResult& result);

@@ -9,7 +9,7 @@ std::string MayBecome(const std::string& role) {
 }
 
 std::string GrantNeeded(const std::string& role) {
-  // Unlike format('%I'), this answers NULL for a role that is NULL: a row of nothing listed.
+  // Unlike format('%I'), this returns NULL for a NULL role, as in the row of an empty listing.
   return "'GRANT ' || quote_ident(" + role + ") || ' TO ' || quote_ident(session_user)";
 }
 

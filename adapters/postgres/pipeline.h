@@ -1,6 +1,5 @@
-// Statements that the server gets all at once, and whose answers are taken one after the other: a
-// branch then costs one exchange, and not one for each statement. Behind the first that fails, the
-// server skips the rest.
+// Sends statements together and reads their results in order, so that a branch costs one round trip
+// instead of one per statement. After the first failure, the server skips the rest.
 #pragma once
 
 #include <cstddef>
@@ -12,46 +11,47 @@
 
 namespace assent::adapters::postgres {
 
-// Of one connection, and not to outlive it. Between Send and End nothing else is asked on it.
+// Belongs to one connection, and must not outlive it. No other query may run on the connection
+// between Send and End.
 class Pipeline {
  public:
   explicit Pipeline(Connection& connection) : connection_(connection) {}
 
-  // The server parses it anew. Every statement of an application is sent this way: a prepared one
-  // keeps the parameter types and the values of literals from the time that it was parsed.
+  // Adds a statement that the server parses each time. All application statements are sent this
+  // way: a prepared one would keep the parameter types and literal values from when it was parsed.
   void Add(const std::string& sql, const Parameters& parameters);
   // One of the adapter's own statements, which stays prepared at the server.
   void AddStep(const std::string& sql);
-  // Sends what was added. False: the connection is lost. `prepares`: the answers are awaited as
-  // Connection::RunPrepare does, since the server holds them until it has come to the end.
+  // Sends the added statements. Returns false if the connection is lost. With `prepares`, results
+  // are awaited as in Connection::RunPrepare, because the server buffers them until the end.
   bool Send(bool prepares);
 
-  // The answer to the next one. After a Failure only End is of use.
+  // The result of the next statement. After a Failure, only End is useful.
   Outcome<PgResult> Next();
-  // Takes what is left. After it the connection is free, or lost.
+  // Discards the remaining results. The connection is then idle, or lost.
   void End();
 
-  // What was prepared at the server is not there any more.
+  // Notes that the server no longer has the prepared statements.
   void Forget();
-  // So much is prepared at the server that Forget is due, with DEALLOCATE ALL.
+  // Whether so many statements are prepared that DEALLOCATE ALL and Forget are due.
   bool full() const { return names_.size() >= kNamesMax; }
 
   static constexpr size_t kNamesMax = 100;
 
  private:
   struct Asked {
-    std::string preparing;  // A text that is being prepared; empty: it is carried out.
+    std::string preparing;  // The SQL being prepared; empty for an execution.
   };
-  // False: libpq has refused it, and the connection is dropped.
+  // Returns false, and drops the connection, if libpq refused the request.
   bool Sent(int answer);
   // Enters pipeline mode if necessary. Null: the connection is lost.
   pg_conn* Filling();
 
   Connection& connection_;
-  std::unordered_map<std::string, std::string> names_;  // Of what is prepared, by text.
+  std::unordered_map<std::string, std::string> names_;  // Of the prepared statements, by SQL.
   size_t last_name_ = 0;
-  bool filling_ = false;  // Something was added that is not sent.
-  bool open_ = false;     // Answers are awaited.
+  bool filling_ = false;  // Statements were added and not yet sent.
+  bool open_ = false;     // Results are pending.
   bool prepares_ = false;
   std::deque<Asked> asked_;
 };

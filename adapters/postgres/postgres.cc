@@ -1,4 +1,4 @@
-// The PostgreSQL resource: opens sessions and names the database.
+// The PostgreSQL resource manager: opens sessions and identifies the database.
 #include "adapters/common/current_server.h"
 #include "adapters/postgres/connection.h"
 #include "adapters/postgres/examine.h"
@@ -67,7 +67,7 @@ class PostgresResource final : public ResourceManager {
   }
 
   Result<ProbeReport> Probe() override {
-    // A finish session: bounded by finish_timeout, where work may wait for ever.
+    // A finish session is bounded by finish_timeout, whereas a work session may wait forever.
     auto opened = Connection::Open(options_, Purpose::kFinish);
     if (auto* error = std::get_if<WorkError>(&opened)) return ToStatus(*error);
     return ProbeServer(*std::get<std::unique_ptr<Connection>>(opened), options_);
@@ -98,7 +98,7 @@ class PostgresResource final : public ResourceManager {
               "the server reports no WAL position, so it can't be restored to a backup point: ") +
           kWalRemedy);
     }
-    // A standby fails it. Whatever is committed later is written behind this.
+    // This fails on a standby. Every later commit is written after this position.
     const auto told = connection.Run(
         "SELECT 'lsn=' || lsn || ' timeline=' ||"
         " ('x' || substr(pg_walfile_name(lsn), 1, 8))::bit(32)::int"

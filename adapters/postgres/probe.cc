@@ -16,7 +16,7 @@ namespace {
 
 using Settings = std::map<std::string, std::string, std::less<>>;
 
-// How long a transaction lasts at most, unless coordinators or clients choose another time-out.
+// The maximum duration of a transaction, unless coordinators or clients choose another timeout.
 constexpr uint64_t kWorkMs = 60'000;
 
 void CheckSettings(const Settings& settings, const ConnectOptions& options, ProbeReport& report) {
@@ -33,7 +33,7 @@ void CheckSettings(const Settings& settings, const ConnectOptions& options, Prob
                                .remedy = remedy,
                                .sql = std::move(sql)});
   };
-  // What is set for a role in a database wins over all other places.
+  // A setting for a role in a database overrides all other defaults.
   const std::string set_for_role = "ALTER ROLE " + QuoteIdentifier(user) + " IN DATABASE " +
                                    QuoteIdentifier(options.database) + " SET ";
   const std::string reload = "SELECT pg_reload_conf()";
@@ -56,9 +56,9 @@ void CheckSettings(const Settings& settings, const ConnectOptions& options, Prob
         "otherwise a crash can leave torn pages",
         {"ALTER SYSTEM SET full_page_writes = on", reload});
   }
-  // PREPARE and COMMIT PREPARED flush the log at every level, but off also drops the wait for a
-  // synchronous standby, and says that its owner accepts the loss of commits. local, remote_write
-  // and remote_apply are durable here; local is not after a failover.
+  // PREPARE and COMMIT PREPARED flush the WAL at every level, but off also skips the wait for a
+  // synchronous standby, and signals that the administrator accepts lost commits. local,
+  // remote_write and remote_apply are durable on this server; local is not after a failover.
   if (value("synchronous_commit") == "off") {
     add(true, "synchronous_commit", "ALTER ROLE " + user + " SET synchronous_commit = on",
         {set_for_role + "synchronous_commit = on"});
@@ -73,7 +73,7 @@ void CheckSettings(const Settings& settings, const ConnectOptions& options, Prob
     add(false, "default_transaction_read_only",
         "branches can't write: ALTER ROLE " + user + " SET default_transaction_read_only = off",
         {set_for_role + "default_transaction_read_only = off"});
-    // Set for the role, it may be meant for a resource that is only read.
+    // If it is set for the role, the resource may be intentionally read-only.
     report.findings.back().urgent = !value("read_only_source").ends_with("user");
   }
   // 0: none. PostgreSQL 17 added the second.
@@ -109,7 +109,7 @@ Status AdaptToAmazon(Connection& connection, ProbeReport& report) {
   return Ok();
 }
 
-// Branches of ours can only be finished by the role that prepared them, and by its members.
+// A branch can be finished only by the role that prepared it, and by its members.
 Status CheckOwners(Connection& connection, const ConnectOptions& options, ProbeReport& report) {
   auto answer = connection.Run(
       "SELECT owner, count(*), " + GrantNeeded("owner") +
@@ -132,12 +132,12 @@ Status CheckOwners(Connection& connection, const ConnectOptions& options, ProbeR
   return Ok();
 }
 
-// Whether a pooler lends its sessions by the transaction. Then two clients that are both connected
-// can be given the same session, and one client another one each time.
+// Whether a pooler uses transaction pooling. Two connected clients can then share one backend, and
+// one client can get a different backend each time.
 bool LendsByTransaction(Connection& connection, const ConnectOptions& options) {
   if (!connection.behind_pooler()) return false;
   auto opened = Connection::Open(options, Purpose::kFinish);
-  if (std::holds_alternative<WorkError>(opened)) return false;  // Not to be told.
+  if (std::holds_alternative<WorkError>(opened)) return false;  // Can't be determined.
   Connection& other = *std::get<std::unique_ptr<Connection>>(opened);
   if (other.backend() == connection.backend()) return true;
   for (Connection* asked : {&connection, &other, &connection, &other}) {

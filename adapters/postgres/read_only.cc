@@ -7,10 +7,10 @@
 namespace assent::adapters::postgres {
 namespace {
 
-// Beyond this nobody looks for them: words of a long text that is stored, say.
+// More names than this, as in a long string literal, are not looked up.
 constexpr size_t kNamesMax = 500;
 
-// As an array of names, in a literal.
+// A literal of type name[].
 std::string ArrayOf(const std::set<std::string>& names) {
   std::string array;
   for (const std::string& name : names) {
@@ -38,7 +38,7 @@ std::set<std::string> NamesIn(std::string_view sql) {
     }
     at = std::max(end, at + 1);
   }
-  // Whichever quote opens a name, and whichever closes one.
+  // Any quote may open a name, so take the text between every two successive quotes.
   for (size_t open = sql.find('"'); open != sql.npos;) {
     const size_t close = sql.find('"', open + 1);
     if (close == sql.npos) break;
@@ -56,15 +56,15 @@ std::string AskForChanges(const std::string& statements) {
       " AND pg_catalog.current_setting('trace_notify') = 'on'"
       " AND pg_catalog.current_setting('client_min_messages') = 'debug1'"
       " AND NOT EXISTS (SELECT FROM pg_catalog.pg_foreign_table), ";
-  // Statements that lock or keep by themselves, or whose SQL is made as they run; and names that
-  // are written in another way.
+  // Always check the locks for statements that themselves lock tables or hold cursors, or that run
+  // dynamic SQL; and if names may have been missed, because of their number or their quoting.
   if (names.contains("lock") || names.contains("do") || names.contains("hold") ||
       statements.size() > kTextsMax || names.size() > kNamesMax ||
       statements.find("\"\"") != std::string::npos || statements.find("&\"") != std::string::npos) {
     return question + "true";
   }
   const std::string array = ArrayOf(names);
-  // Of the user's is what was made after initdb.
+  // User objects are those created after initdb (OID 16384 and above).
   std::string hidden =
       "EXISTS (SELECT FROM pg_catalog.pg_class WHERE relkind = 'v' AND oid >= 16384"
       " AND relname = ANY (" +
@@ -72,8 +72,8 @@ std::string AskForChanges(const std::string& statements) {
       ") AND (oid >= 16384 OR proname LIKE '%advisory%' OR proname LIKE 'query_to_xml%'))";
   for (const char* change : {"insert", "update", "delete", "merge"}) {
     if (!names.contains(change)) continue;
-    // Those of statements run even where no row is changed, and those before the INSERT of a row
-    // also where ON CONFLICT or they themselves leave it out.
+    // Statement-level triggers fire even if no row is changed. BEFORE INSERT row triggers also fire
+    // if ON CONFLICT or the trigger itself skips the row.
     hidden +=
         " OR EXISTS (SELECT FROM pg_catalog.pg_trigger WHERE tgtype & 1 = 0 OR tgtype & 6 = 6)";
     break;

@@ -1,14 +1,14 @@
-// Whether a branch may vote read-only: what its session is asked. Pure.
+// The queries that decide whether a branch may vote read-only. Pure.
 //
-// A branch without a transaction id changed nothing in this database, but may hold locks that must
-// last until the decision, or have done what only COMMIT carries out: cursors WITH HOLD, work on
-// another server through a foreign table. (NOTIFY and LISTEN are reported, see Connection::Reports,
-// unless a setting keeps them quiet.)
+// A branch without a transaction id has changed nothing in this database. It may still hold locks
+// that must last until the decision, or have effects that only COMMIT completes: cursors WITH HOLD,
+// or work on another server through a foreign table. (NOTIFY and LISTEN are reported, see
+// Connection::Reports, unless a setting suppresses that.)
 //
-// To list locks and pick one's own costs the server time for each lock of every session and every
-// prepared branch, while nobody else gets one. So it is done only where something can have taken
-// them unseen: where the statements name a function or view of the user's. What stands behind
-// operators, casts and row security is taken to hold none.
+// Listing a session's locks takes time for each lock of every session and prepared branch, and
+// blocks all lock acquisition meanwhile. It is therefore done only if locks may have been taken
+// indirectly: if the statements name a user-defined function or view. Operators, casts and row
+// security policies are assumed to take none.
 #pragma once
 
 #include <cstddef>
@@ -18,18 +18,17 @@
 
 namespace assent::adapters::postgres {
 
-// All words of a text that may name something, as the server reads them: in lower case, or as they
-// stand between double quotes. Strings and comments count too: they may hold SQL.
+// All words of `sql` that may be identifiers, as the server reads them: in lower case, or verbatim
+// if double-quoted. Strings and comments are included, because they may contain SQL.
 std::set<std::string> NamesIn(std::string_view sql);
 
-// Texts of statements need not be gathered beyond this: the second question is then asked anyway.
+// Statement text beyond this size need not be collected: kAskForLocks then runs anyway.
 inline constexpr size_t kTextsMax = 64 << 10;
 
-// One row: whether the branch that ran these statements changed nothing, and whether it can hold
-// more than one that reads, so that the second question has to be asked. `statements`: their texts,
-// one after the other.
+// Returns one row: whether the branch changed nothing, and whether it may hold more than a reader
+// does, so that kAskForLocks must run. `statements` is the concatenated SQL of the branch.
 std::string AskForChanges(const std::string& statements);
-// One row: whether the branch holds nothing but what reading takes.
+// Returns one row: whether the branch has no holdable cursor, and only the locks of a reader.
 inline constexpr char kAskForLocks[] =
     "SELECT NOT EXISTS (SELECT FROM pg_catalog.pg_cursor() WHERE is_holdable)"
     " AND NOT EXISTS (SELECT FROM pg_catalog.pg_lock_status()"

@@ -21,15 +21,15 @@ class PgResult {
   bool IsNull(int row, int column) const;
   std::string_view Text(int row, int column) const;
   bool IsTrue(int row, int column) const { return Text(row, column) == "t"; }
-  uint64_t Number(int row, int column) const;  // 0 if it is none.
+  uint64_t Number(int row, int column) const;  // 0 if it is not a number.
 
   std::string ColumnName(int column) const;
   uint32_t ColumnType(int column) const;  // Its OID.
 
-  // Not an answer, but what stands behind the last one of a pipeline.
+  // The marker that follows the last result of a pipeline.
   bool is_end_of_pipeline() const;
 
-  // What the server says that it did: "INSERT 0 1", "PREPARE TRANSACTION".
+  // The command tag, such as "INSERT 0 1" or "PREPARE TRANSACTION".
   std::string_view tag() const;
   uint64_t affected_rows() const;  // The number in the tag.
 

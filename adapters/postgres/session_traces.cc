@@ -14,7 +14,7 @@ namespace {
 
 bool IsSettingByte(char c) { return IsNameByte(c) || c == '.'; }
 
-// Dotted names and single signs. Strings are split too, since they may hold SQL.
+// Dotted names and single punctuation characters. Strings are split too, since they may hold SQL.
 std::vector<std::string_view> SettingTokens(std::string_view text) {
   std::vector<std::string_view> tokens;
   for (size_t at = 0; at < text.size();) {
@@ -29,12 +29,12 @@ std::vector<std::string_view> SettingTokens(std::string_view text) {
   return tokens;
 }
 
-// The first argument of set_config, which begins at `argument`. Nothing if it is computed.
+// The first argument of set_config, which begins at `argument`. Returns nullopt if it is computed.
 std::optional<std::string> SettingNamed(const std::string_view* argument,
                                         const std::vector<Value>& parameters) {
   const bool literal = argument[0] == "'" && argument[2] == "'";
   const std::string_view* rest = argument + (literal ? 3 : 1);
-  if (rest[rest[0] == ":" ? 3 : 0] != ",") return std::nullopt;  // Behind a cast, if there is one.
+  if (rest[rest[0] == ":" ? 3 : 0] != ",") return std::nullopt;  // After a cast, if there is one.
   if (literal) return std::string(argument[1]);
   size_t number = 0;
   if (argument[0].starts_with('$')) {

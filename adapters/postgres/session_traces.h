@@ -1,5 +1,4 @@
-// What a statement leaves in its session that no RESET or DISCARD removes, as far as its text
-// shows. Pure.
+// Detects, from a statement's text, session state that no RESET or DISCARD removes. Pure.
 //
 // Once a session has set a custom setting such as app.tenant, even with SET LOCAL, the setting is
 // an empty string there, while on a new connection it does not exist. The server lists none of

@@ -21,7 +21,7 @@ std::string Quoted(std::string_view value) {
 }  // namespace
 
 std::string ConnectionText(const ConnectOptions& options, Purpose purpose) {
-  // libpq counts in seconds, and takes 1 for 2.
+  // libpq counts in seconds, and treats 1 as 2.
   auto seconds = std::chrono::ceil<std::chrono::seconds>(options.connect_timeout).count();
   std::string text =
       "host=" + Quoted(options.host) +
@@ -31,8 +31,8 @@ std::string ConnectionText(const ConnectOptions& options, Purpose purpose) {
       Quoted(std::string(purpose == Purpose::kWork ? "assent work " : "assent finish ") +
              options.resource) +
       " client_encoding=UTF8 gssencmode=disable" + " connect_timeout=" + std::to_string(seconds);
-  // Given, so that PGOPTIONS of the environment is not taken: PgBouncer refuses connections that
-  // bring options.
+  // Set explicitly, so that PGOPTIONS from the environment is ignored: PgBouncer refuses
+  // connections with options.
   text += " options=''";
   const std::string password = options.password.Get();
   if (!password.empty()) text += " password=" + Quoted(password);
@@ -41,8 +41,8 @@ std::string ConnectionText(const ConnectOptions& options, Purpose purpose) {
   } else {
     text += " sslmode=verify-full sslrootcert=" + Quoted(options.tls_ca_file);
   }
-  // A host that vanished without a word must not hold a session for ever, and statements of work
-  // may have no limit. These wait only for the other host's kernel, never for a slow statement.
+  // A host that vanishes silently must not block a session forever, and work statements may have no
+  // timeout. These wait only for the other host's kernel, never for a slow statement.
   text += " keepalives_idle=10 keepalives_interval=5 keepalives_count=4";
   text += " tcp_user_timeout=" + std::to_string(options.finish_timeout.count());
   // libpq uses the last value of a repeated keyword.
@@ -62,7 +62,7 @@ constexpr char kCheckConnection[] =
     " THEN pg_catalog.set_config('client_connection_check_interval', '1s', false) END";
 
 NamesAndValues SettingsOf(const ConnectOptions& options, Purpose purpose) {
-  // How values are written: such that they can be read back, and are then the same.
+  // Output formats in which values read back unchanged.
   NamesAndValues settings = {
       {"client_encoding", "UTF8"}, {"extra_float_digits", "1"}, {"DateStyle", "ISO"}};
   // The server ends the session, and frees its locks, after 12 s without a packet from this host.
@@ -76,18 +76,18 @@ NamesAndValues SettingsOf(const ConnectOptions& options, Purpose purpose) {
     if (options.statement_timeout.count() > 0) {
       settings.emplace_back("statement_timeout", std::to_string(options.statement_timeout.count()));
     }
-    // Cursors here are read to their end (cursor.h): the plan that ends first, not the one that
-    // begins first.
+    // Cursors are read to the end (cursor.h), so plan for the total time, not for the first row.
     settings.emplace_back("cursor_tuple_fraction", "1");
     // See Connection::Reports.
     settings.emplace_back("trace_notify", "on");
     settings.emplace_back("client_min_messages", "debug1");
   } else {
     settings.emplace_back("statement_timeout", std::to_string(options.finish_timeout.count()));
-    // What is prepared here once is never planned again: no plan of ours depends on its parameters.
+    // Plan each prepared statement only once: none of the adapter's plans depends on its
+    // parameters.
     settings.emplace_back("plan_cache_mode", "force_generic_plan");
     settings.emplace_back("client_min_messages", "warning");  // See Connection::Reports.
-    // Nobody's function of the same name is to run with the rights of this user.
+    // Keeps another user's function of the same name from running with this user's privileges.
     settings.emplace_back("search_path", "pg_catalog");
   }
   return settings;
@@ -100,8 +100,8 @@ std::string SettingsText(const ConnectOptions& options, Purpose purpose) {
   for (const auto& [name, value] : SettingsOf(options, purpose)) {
     text += (text.empty() ? "SET " : "; SET ") + name + " = '" + value + "'";
   }
-  // Whatever role its administrator gives this user at login: branches are finished as their owner,
-  // which is the user itself (RESET ROLE would return to that other role).
+  // Drops any default role of this user: branches are finished as their owner, which is the user
+  // itself (RESET ROLE would return to the default role).
   if (purpose == Purpose::kFinish) text += "; SET ROLE NONE";
   if (purpose == Purpose::kWork) text.append("; SELECT ").append(kCheckConnection);
   return text;

@@ -15,8 +15,8 @@ std::string QuoteIdentifier(const std::string& name);
 Status CheckTablePrivileges(Connection& connection, const ConnectOptions& options,
                             ProbeReport* report);
 
-// After a refused login: examines the server through the database `postgres`. Nothing unless that
-// shows that the resource's database is missing or closed to the user.
+// After a refused login: examines the server through the database `postgres`. Returns nullopt
+// unless the resource's database is missing or the user may not connect to it.
 std::optional<Examination> ExamineWithoutDatabase(const ConnectOptions& options);
 
 }  // namespace assent::adapters::postgres

@@ -86,8 +86,8 @@ std::variant<std::unique_ptr<Snapshot>, WorkError> TakeSnapshot(const ConnectOpt
   auto opened = Connection::Open(options, Purpose::kFinish);
   if (auto* error = std::get_if<WorkError>(&opened)) return std::move(*error);
   auto connection = std::get<std::unique_ptr<Connection>>(std::move(opened));
-  // The first query of such a transaction fixes what all of them see. Queries name tables as people
-  // do.
+  // The first query of such a transaction takes its snapshot. search_path is reset so that queries
+  // can name tables as usual.
   const auto begun = connection->Run(
       "RESET search_path; BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY; SELECT "
       "pg_is_in_recovery()");

@@ -1,4 +1,4 @@
-// What is committed at one moment, for queries. See adapters/resource_manager.h.
+// A snapshot of the committed data, for queries. See adapters/resource_manager.h.
 #pragma once
 
 #include <memory>
@@ -10,7 +10,7 @@
 
 namespace assent::adapters::postgres {
 
-// `options` have the limits.
+// `options` supply the timeouts.
 std::variant<std::unique_ptr<Snapshot>, WorkError> TakeSnapshot(const ConnectOptions& options,
                                                                 bool of_primary);
 

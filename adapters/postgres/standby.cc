@@ -14,14 +14,14 @@ namespace assent::adapters {
 namespace postgres {
 namespace {
 
-// A promoted standby goes on telling where its replay had ended.
+// A promoted standby still reports the position at which its replay ended.
 constexpr char kAskReplayed[] =
     "SELECT CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn() END";
 
-// Standbys get what is flushed. But in the background the server flushes whole pages only
-// (XLogBackgroundFlush in its xlog.c), and so may stop within a record, where no standby can
-// arrive before something commits. This statement then takes a transaction id: its commit waits
-// for nothing, and has the rest flushed. 40 bytes are the longest header of a page.
+// Standbys receive only flushed WAL. The background flush writes only whole pages
+// (XLogBackgroundFlush in xlog.c), and so may stop inside a record, a position that no standby can
+// reach until the next commit. This statement then assigns a transaction id: its commit does not
+// wait, and causes the rest to be flushed. The longest page header has 40 bytes.
 constexpr char kAskFlushed[] =
     "SELECT lsn, CASE WHEN (lsn - '0/0'::pg_lsn) % current_setting('wal_block_size')::int = 0"
     " AND pg_current_wal_insert_lsn() - lsn > 40 THEN pg_current_xact_id() END"
@@ -47,7 +47,7 @@ Hindrance NoWalPosition(const std::string& server) {
       .remedy = std::string("remove it from `replicas`, or ") + kWalRemedy};
 }
 
-// Asks one server for its position, on a session that is kept. `history` is the system identifier.
+// Reads one server's position, on a persistent session. `history` is the system identifier.
 class LsnReader {
  public:
   LsnReader(ConnectOptions options, const char* question)
@@ -71,7 +71,7 @@ class LsnReader {
     }
     const auto told = connection_->Run(question_);
     if (const auto* failure = std::get_if<Failure>(&told)) {
-      // 55000 is also what a standby answers to the primary's question.
+      // A standby also returns 55000 for the primary's query.
       refused_ = IsFunctionRefused(failure->code) && failure->code != "55000";
       return GiveUp(*failure);
     }
@@ -80,7 +80,7 @@ class LsnReader {
   }
   // The last Read failed because the server refuses the WAL functions.
   bool refused() const { return refused_; }
-  // The next time its address may lead to another server.
+  // The next connection may reach another server.
   void Close() { connection_.reset(); }
 
  private:

@@ -10,7 +10,7 @@
 namespace assent::adapters::postgres {
 namespace {
 
-// Position of the first character that is no blank, comment, ';' or '('.
+// The position of the first character that is not white space, a comment, ';' or '('.
 size_t SkipToWord(std::string_view sql, size_t at) {
   while (at < sql.size()) {
     char c = sql[at];
@@ -41,7 +41,7 @@ size_t SkipToWord(std::string_view sql, size_t at) {
 
 bool IsWordByte(char c) { return std::isalnum(static_cast<unsigned char>(c)) != 0 || c == '_'; }
 
-// Whether `word` stands anywhere in `text`, be it in a string.
+// Whether `word` occurs anywhere in `text`, even inside a string.
 bool HasWord(std::string_view text, std::string_view word) {
   for (size_t at = text.find(word); at != text.npos; at = text.find(word, at + 1)) {
     const size_t end = at + word.size();
@@ -203,15 +203,15 @@ bool OnlyChanges(std::string_view sql) {
 
 CursorFit FitForCursor(std::string_view sql) {
   const size_t begin = SkipToWord(sql, 0);
-  // A ';' before it, or in a comment before it: rare enough not to look closer.
+  // A ';' precedes it, possibly in a comment. That is too rare to examine further.
   if (sql.substr(0, begin).find(';') != sql.npos) return CursorFit::kNo;
   const std::string word = FirstWord(sql);
   if (word == "VALUES" || word == "TABLE") return CursorFit::kYes;
   if (word != "SELECT" && word != "WITH") return CursorFit::kNo;
   const std::string text = AsciiLowercase(sql);
-  // SELECT INTO makes a table.
+  // SELECT INTO creates a table.
   if (HasWord(text, "into")) return CursorFit::kPerhaps;
-  // FOR UPDATE is no change, so only WITH is suspected.
+  // FOR UPDATE changes nothing, so only WITH is suspect.
   for (std::string_view change : {"insert", "update", "delete", "merge"}) {
     if (word == "WITH" && HasWord(text, change)) return CursorFit::kPerhaps;
   }

@@ -1,4 +1,4 @@
-// What can be told about a statement from its first words. Pure.
+// Classifies statements by their keywords. Pure.
 #pragma once
 
 #include <string>
@@ -7,34 +7,34 @@
 
 namespace assent::adapters::postgres {
 
-// The first `count` words in upper case, behind blanks, comments, ';' and '('. Fewer if something
-// that is no word comes first.
+// The first `count` words in upper case, skipping white space, comments, ';' and '('. Stops early
+// at any other token.
 std::vector<std::string> LeadingWords(std::string_view sql, size_t count);
 // The first of them; empty if there is none.
 std::string FirstWord(std::string_view sql);
 
 // Why this statement may not run in a branch: it would end or nest the transaction, or open a copy
-// stream. Empty: it may. One statement can't hide behind another: the extended protocol, which the
-// adapter uses for all of them, takes a single one. Savepoints are allowed.
+// stream. Empty if it may. It can't contain a second statement, because the adapter uses the
+// extended protocol, which accepts only one. Savepoints are allowed.
 std::string WhyRefused(std::string_view sql);
 
-// Why a serializable branch must not run it: PostgreSQL takes no predicate lock for what it reads.
-// Empty if its words show no such read.
+// Why a serializable branch must not run it: it has a read for which PostgreSQL takes no predicate
+// lock. Empty if its text shows no such read.
 std::string WhyNotSerializable(std::string_view sql);
 
 // Whether it may scan a range of ctid values, for which PostgreSQL takes no lock against inserts.
 bool MayScanTidRange(std::string_view sql);
 
-// Whether the number in the statement's tag is one of rows shown, not changed.
+// Whether the count in the statement's command tag is of rows returned, not changed.
 bool IsRead(std::string_view sql);
 
-// Whether it changes rows and gives none back, as far as its words tell.
+// Whether it changes rows and returns none, judging by its keywords.
 bool OnlyChanges(std::string_view sql);
 
-// Whether DECLARE CURSOR takes the statement, judged by its words.
+// Whether DECLARE CURSOR accepts the statement, judging by its keywords.
 enum class CursorFit {
-  kNo,       // It gives no rows that could be many, or changes something first.
-  kPerhaps,  // One of its words says that it may change something: only the server can tell.
+  kNo,       // It returns no large result, or changes data first.
+  kPerhaps,  // A keyword suggests that it may change data: only the server can decide.
   kYes,
 };
 CursorFit FitForCursor(std::string_view sql);

@@ -13,7 +13,7 @@
 namespace assent::adapters::postgres {
 namespace {
 
-// OIDs of built-in types are fixed for ever (pg_type.dat).
+// OIDs of built-in types never change (pg_type.dat).
 enum : uint32_t {
   kBool = 16,
   kBytea = 17,
@@ -50,7 +50,7 @@ std::string NameOf(uint32_t oid) {
 
 // The shortest text that reads back as the same number.
 std::string ToText(double number) {
-  if (std::isnan(number)) return "NaN";  // Which has no sign there.
+  if (std::isnan(number)) return "NaN";  // PostgreSQL's NaN has no sign.
   char buffer[64];
   auto written = std::to_chars(buffer, buffer + sizeof(buffer), number);
   return {buffer, written.ptr};
@@ -75,11 +75,11 @@ template <typename Number>
 Value ToNumber(std::string_view text) {
   Number number{};
   auto parsed = std::from_chars(text.data(), text.data() + text.size(), number);
-  if (parsed.ec != std::errc{}) return std::string(text);  // Never drop what the server said.
+  if (parsed.ec != std::errc{}) return std::string(text);  // Never drop a value from the server.
   return number;
 }
 
-// PostgreSQL writes bytea in hex, or, where a statement has asked for it, in its older form.
+// PostgreSQL writes bytea in hex or, if a statement has selected it, in the older escape format.
 Bytes ToBytes(std::string_view text) {
   size_t size = 0;
   unsigned char* bytes =
@@ -89,8 +89,8 @@ Bytes ToBytes(std::string_view text) {
   return value;
 }
 
-// "char" is a single byte. Older servers give one beyond ASCII as it is, which no text of ours can
-// hold; newer ones write this.
+// "char" is a single byte. Older servers return a non-ASCII byte raw, which is not valid UTF-8;
+// newer ones write this octal escape.
 std::string CharText(std::string_view text) {
   const auto byte = text.size() == 1 ? static_cast<uint8_t>(text[0]) : 0;
   if (byte < 0x80) return std::string(text);

@@ -1,4 +1,4 @@
-// Values in and out, in PostgreSQL's text format.
+// Converts values to and from PostgreSQL's text format.
 #pragma once
 
 #include <cstdint>
@@ -11,17 +11,17 @@
 
 namespace assent::adapters::postgres {
 
-// Parameters as libpq wants them.
+// Parameters in libpq's format.
 class Parameters {
  public:
   explicit Parameters(const std::vector<Value>& values);
   // Valid for the life of this object; nullptr is NULL.
   const std::vector<const char*>& texts() const { return pointers_; }
-  // OIDs. Decimals are numeric; the others' types are left to the server (0), which takes them from
-  // the context ($1::int where there is none).
+  // OIDs. Decimals are numeric. All others are 0, so the server infers their types from the context
+  // (write $1::int if there is none).
   const std::vector<uint32_t>& types() const { return types_; }
-  // Number of the first parameter (from 1) whose text holds a NUL byte, which PostgreSQL can't
-  // store and libpq would cut off without a word. 0: none.
+  // The number (from 1) of the first parameter whose text contains a NUL byte, which PostgreSQL
+  // can't store and at which libpq would silently truncate. 0 if there is none.
   size_t number_with_nul() const { return number_with_nul_; }
 
  private:
@@ -34,15 +34,15 @@ class Parameters {
 // Typed by the columns' OIDs: bool, int2/4/8, float4/8, bytea; everything else is text.
 std::vector<Column> ColumnsOf(const PgResult& result);
 std::vector<Value> ValuesOf(const PgResult& result, int row);
-size_t BytesOf(const PgResult& result, int row);  // As the server wrote it.
+size_t BytesOf(const PgResult& result, int row);  // In the server's text format.
 
-// The rows of one result, held as far as its limits allow (kResultRowsMax, kResultBytesMax).
+// Buffers the rows of one result, up to kResultRowsMax and kResultBytesMax.
 class HeldRows {
  public:
-  // The only row of `row`. False, and not held, if it goes beyond the limits.
+  // Adds the only row of `row`. Returns false, and drops it, if it exceeds the limits.
   bool Add(const PgResult& row);
   std::vector<std::vector<Value>> Take() { return std::exchange(rows_, {}); }
-  // Whether all that came is more than `times` the limits.
+  // Whether the rows received, buffered or not, exceed `times` the limits.
   bool Exceed(size_t times) const {
     return count_ > times * kResultRowsMax || bytes_ > times * kResultBytesMax;
   }

@@ -56,7 +56,7 @@ Reached VotePositions::Has(const ServerFacts& server, const Gid& gid,
   MutexLock lock(mutex_);
   const auto found = votes_.find({vote.timeline, vote.xid});
   if (found == votes_.end() || vote.timeline >= server.timeline) return Reached::kUnknown;
-  // So far the log is the same on every timeline from the vote's to the server's.
+  // Up to this position, the WAL is the same on every timeline from the vote's to the server's.
   uint64_t common = UINT64_MAX;
   for (uint32_t timeline = vote.timeline + 1; timeline <= server.timeline; ++timeline) {
     const auto began = took_over_at_.find(timeline);
@@ -64,7 +64,7 @@ Reached VotePositions::Has(const ServerFacts& server, const Gid& gid,
     common = std::min(common, began->second);
   }
   if (found->second.to <= common) return Reached::kYes;
-  // Of several successions the last may have passed over one that had lost the vote.
+  // After several failovers, the last may have bypassed a timeline that had lost the vote.
   const bool next = vote.timeline + 1 == server.timeline;
   return next && found->second.from >= common ? Reached::kNo : Reached::kUnknown;
 }

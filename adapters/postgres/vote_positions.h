@@ -1,5 +1,5 @@
-// Whether a server that took over has received a vote: where the votes of a resource stand in the
-// log of the server that gave them, compared with how far a new primary had read that log.
+// Determines whether a promoted server has received a vote. It compares the vote's position in the
+// original server's WAL with the position up to which the new primary had replayed that WAL.
 #pragma once
 
 #include <cstdint>
@@ -16,19 +16,20 @@
 
 namespace assent::adapters::postgres {
 
-// The record of a PREPARE stands between these positions.
+// The PREPARE record lies between these positions.
 struct VotePosition {
   uint64_t from = 0;
   uint64_t to = 0;
 };
 
 enum class Reached {
-  kUnknown,  // The vote was not noted, or the new primary was restarted before anybody asked it.
+  kUnknown,  // The vote was not recorded, or the new primary restarted before it was queried.
   kYes,
   kNo,
 };
 
-// Keeps the last kCountMax of each kind, in memory: for all sessions of a resource. Thread-safe.
+// Keeps the last kCountMax entries of each kind in memory. Shared by all sessions of a resource.
+// Thread-safe.
 class VotePositions {
  public:
   static constexpr size_t kCountMax = 20'000;
@@ -37,24 +38,24 @@ class VotePositions {
   bool HasNoted(const XidEvidence& vote) const EXCLUDES(mutex_);
   // Another server may write a different log under the same timeline number.
   void Distrust(uint32_t timeline) EXCLUDES(mutex_);
-  // What a primary says of itself. With its next restart it forgets how far it had read.
+  // Records the position at which a primary was promoted, which it loses at its next restart.
   void Saw(const ServerFacts& server) EXCLUDES(mutex_);
-  // A primary on this timeline lists it as prepared. By gid, since xids are used again.
+  // A primary on this timeline lists the branch as prepared. Keyed by gid, because xids are reused.
   void Listed(const Gid& gid, uint32_t timeline) EXCLUDES(mutex_);
   bool WasListed(const Gid& gid, uint32_t timeline) const EXCLUDES(mutex_);
 
-  // As if given on the server's own timeline, if the server has received it.
+  // Returns the vote with the server's own timeline if the server has received it.
   XidEvidence AsKnownTo(const ServerFacts& server, const Gid& gid, XidEvidence vote) const
       EXCLUDES(mutex_);
   Reached Has(const ServerFacts& server, const Gid& gid, const XidEvidence& vote) const
       EXCLUDES(mutex_);
 
  private:
-  using Key = std::pair<uint32_t, uint64_t>;  // Timeline and xid: in order of time.
+  using Key = std::pair<uint32_t, uint64_t>;  // Timeline and xid, which sort chronologically.
 
   mutable Mutex mutex_;
   std::map<Key, VotePosition> votes_ GUARDED_BY(mutex_);
-  // By the timeline that began there.
+  // Promotion positions, by the timeline that began there.
   std::map<uint32_t, uint64_t> took_over_at_ GUARDED_BY(mutex_);
   std::unordered_map<Gid, uint32_t> listed_ GUARDED_BY(mutex_);  // The last timeline.
   std::deque<Gid> listed_in_order_ GUARDED_BY(mutex_);           // Oldest first.

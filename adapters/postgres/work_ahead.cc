@@ -1,9 +1,9 @@
-// Branches whose work is known when they begin: BEGIN, the statements, PREPARE and what makes the
-// session as new go to the server in one exchange. Each verb then takes its own answers, so that
-// whoever calls them notices no difference.
+// Branches whose work is known at the start: BEGIN, the statements, PREPARE and the session reset
+// are sent in one round trip. Each later call then reads its own results, so the caller sees no
+// difference.
 //
-// Only for statements that change rows and give none back: no result can be too large there, and
-// whoever prepares such a branch knows that it wrote.
+// Only for statements that change rows and return none: no result can be too large, and such a
+// branch is prepared as a writer.
 #include <algorithm>
 #include <utility>
 
@@ -25,8 +25,8 @@ bool PostgresWorkSession::MayGoAhead(const StartOptions& options) const {
   if (announced_ == nullptr || announced_->empty() || options.read_only) return false;
   // Behind a pooler nothing stays prepared at the server.
   if (connection_->behind_pooler()) return false;
-  // When a session turns out to be lost after all was sent, nobody knows what was done. So one that
-  // may be lost already begins with BEGIN alone: another one can then take over.
+  // If a session turns out to be lost after everything was sent, it is unknown what ran. So a
+  // session that may already be lost sends only BEGIN, and the branch can be retried on another.
   if (std::chrono::steady_clock::now() - rests_since_ > kSurelyThere || connection_->has_news()) {
     return false;
   }
@@ -114,8 +114,8 @@ PrepareAnswer PostgresWorkSession::PrepareAhead() {
 void PostgresWorkSession::TakeCleaning(GivenVote* vote) {
   bool deallocate = pipeline_.full();
   bool cleaned = true;
-  // A standby that was given up has let go who waited for it, without a warning. Each step is a
-  // message of its own, before which the server reads its settings again.
+  // Turning synchronous replication off releases waiting sessions without a warning. Each step is a
+  // separate message, before which the server reloads its settings.
   bool still_synchronous = false;
   for (size_t left = forget_steps_.size(); left > 0 && cleaned; --left) {
     auto answer = pipeline_.Next();
@@ -151,10 +151,10 @@ void PostgresWorkSession::DropAhead() {
   }
   pipeline_.End();
   if (!prepared || connection_->lost()) return;
-  // Under its owner, which a login may not be (owner.h).
+  // Switch to its owner, which the login's default role may not be (owner.h).
   connection_->Run("SET ROLE NONE");
   auto undone = connection_->Run("ROLLBACK PREPARED " + PostgresLiteral(*gid_));
-  // What can't be undone here the recovery scan finds.
+  // If this fails, the recovery scan finds the branch.
   if (std::holds_alternative<Failure>(undone)) connection_->Drop();
 }
 

@@ -18,14 +18,14 @@
 namespace assent::adapters::postgres {
 namespace {
 
-// How far beyond its limits a result is read to its end and thrown away, in times of the limits.
-// The statement then has done its work, and the branch lives. With more to come it is stopped.
+// An oversized result is read to its end and discarded, up to this multiple of the limits. The
+// statement has then completed, and the branch survives. A longer one is cancelled.
 constexpr size_t kReadToEnd = 10;
 
 constexpr std::chrono::seconds kIdleLimitAge{2};
 constexpr char kCanceled[] = "57014";
 
-// A prepared statement of ours is not there any more: a function of the user's has deallocated it.
+// One of the adapter's prepared statements is missing: a user's function has deallocated it.
 constexpr char kNoSuchStatement[] = "26000";
 
 }  // namespace
@@ -48,8 +48,7 @@ PostgresWorkSession::PostgresWorkSession(const ConnectOptions& options,
 WorkError PostgresWorkSession::Retire(WorkError error) {
   ahead_.reset();
   announced_ = nullptr;
-  // A pooler closes a server connection that is left in a transaction, and would lend any other
-  // again.
+  // A pooler closes a server connection that is left in a transaction, but would reuse any other.
   if (error.outdated && connection_->behind_pooler()) connection_->Run("BEGIN");
   connection_->Drop();
   error.session_lost = true;
@@ -100,7 +99,7 @@ bool PostgresWorkSession::Clean() {
   pipeline_.Forget();
   auto answer = connection_->Run("ROLLBACK; " + forget_);
   rests_since_ = std::chrono::steady_clock::now();
-  // A session that can't be cleaned (a cancel that came late, say) must not carry another branch.
+  // A session that can't be reset, as after a late cancel, must not run another branch.
   if (const auto* result = std::get_if<PgResult>(&answer)) {
     freshness_.NoteReset(*result);
   } else {
@@ -282,7 +281,7 @@ std::variant<PgResult, WorkError> PostgresWorkSession::Send(const std::string& s
   }
   if (auto error = CheckSnapshot(what)) return *std::move(error);
   if (keep_on_error && held != nullptr && held->Exceed(1)) {
-    // Its caller hears an error, and goes on as if the statement had done nothing.
+    // The caller receives an error, and continues as if the statement had had no effect.
     if (!UndoToSavepoint()) {
       return FailStatement({.cause = Cause::kTransactionFailed,
                             .detail = what + ": its result is too large, and it can't be undone",
@@ -306,14 +305,14 @@ std::variant<ResultSet, WorkError> PostgresWorkSession::Execute(
     const std::string& sql, const std::vector<Value>& parameters, bool keep_on_error) {
   if (ahead_ && ahead_->statements > 0) return ExecuteAhead(sql);
   freshness_.NoteStatement(sql, parameters);
-  // What only reads sends its rows while it works. All else has done its work before the first row
-  // comes, so that nothing is won by stopping it, and the branch is lost.
+  // A query sends its rows while it runs. Any other statement has done its work before the first
+  // row, so cancelling it would gain nothing and lose the branch.
   const bool may_stop = FitForCursor(sql) == CursorFit::kYes;
   HeldRows rows;
   bool stopped = false;
   auto take = [&](const PgResult& row) {
     if (rows.Add(row)) return true;
-    rows.Take();  // Nobody will see them.
+    rows.Take();  // They will not be returned.
     stopped = may_stop && rows.Exceed(kReadToEnd);
     return !stopped;
   };
@@ -329,7 +328,7 @@ std::variant<ResultSet, WorkError> PostgresWorkSession::Execute(
                                 " bytes: stream it, or read it in parts (LIMIT, or DECLARE CURSOR"
                                 " and FETCH)",
                       .session_lost = connection_->lost()};
-    if (failed_) failed_ = refusal;  // It was stopped, and not undone.
+    if (failed_) failed_ = refusal;  // It was cancelled, and not undone.
     return refusal;
   }
   const PgResult& result = std::get<PgResult>(answer);
@@ -378,8 +377,8 @@ std::optional<PrepareAnswer> PostgresWorkSession::RefuseIfWritable() {
                        ": it has written, but the service has only a read grant"});
 }
 
-// Nothing can be prepared there, and nothing written or notified. ROLLBACK and not COMMIT all the
-// same: the server may have been promoted since, and the branch have made itself writable.
+// On a standby nothing can be prepared, written or notified. Still use ROLLBACK, not COMMIT: the
+// server may have been promoted since, and the branch may have made itself writable.
 PrepareAnswer PostgresWorkSession::EndOnStandby() {
   const std::string what = "end of the read-only branch " + ToString(*gid_);
   if (wrote_) return No(Misuse(what + " on " + resource_ + ": it has written to a former standby"));
@@ -388,7 +387,7 @@ PrepareAnswer PostgresWorkSession::EndOnStandby() {
              .detail = what + " on " + resource_ + ": the session on the standby is lost"});
 }
 
-// Two round trips, or three: see read_only.h. In each doubt the branch is prepared.
+// Two or three round trips: see read_only.h. In case of doubt, the branch is prepared.
 std::optional<PrepareAnswer> PostgresWorkSession::TryReadOnly() {
   if (connection_->reports().notified) return std::nullopt;
   std::string what = "end of the read-only branch " + ToString(*gid_);
@@ -401,7 +400,7 @@ std::optional<PrepareAnswer> PostgresWorkSession::TryReadOnly() {
     return No(Error(CauseOfStatement(failure->code, failure->message), *failure, what));
   }
   if (!std::get<PgResult>(answer).IsTrue(0, 0)) return std::nullopt;
-  // COMMIT and not ROLLBACK: under SERIALIZABLE what was read counts only if COMMIT succeeds.
+  // COMMIT and not ROLLBACK: under SERIALIZABLE, reads are valid only if COMMIT succeeds.
   pipeline_.Forget();
   answer = connection_->Run("COMMIT; " + forget_);
   if (auto* failure = std::get_if<Failure>(&answer)) {
@@ -412,9 +411,9 @@ std::optional<PrepareAnswer> PostgresWorkSession::TryReadOnly() {
   return PrepareAnswer{.vote = Vote::kReadOnly};
 }
 
-// One round trip for all of it, in the simple protocol. PREPARE TRANSACTION may stand in the
-// middle: it ends the explicit transaction, and what follows runs in a new one. If it fails, the
-// rest is skipped. Its tag tells whether it was done: in a failed transaction it "succeeds" with
+// One round trip, in the simple protocol. PREPARE TRANSACTION can be in the middle: it ends the
+// explicit transaction, and the remaining statements run in a new one. If it fails, they are
+// skipped. Its command tag shows whether it took effect: in a failed transaction it "succeeds" with
 // the tag ROLLBACK.
 PrepareAnswer PostgresWorkSession::PrepareWriter() {
   const std::string what = "PREPARE of " + ToString(*gid_);
@@ -435,20 +434,20 @@ PrepareAnswer PostgresWorkSession::PrepareWriter() {
                  .detail = what + " on " + resource_ +
                            ": nothing was prepared: the transaction had already failed or ended"});
     }
-    // If the session is lost, it is not known. That is what session_lost says, and the recovery
-    // scan will find out.
+    // If the session is lost, the branch may be prepared. session_lost signals that, and the
+    // recovery scan finds out.
     return No(Error(CauseOfPrepare(answers.failure->code, answers.failure->message),
                     *answers.failure, what));
   }
-  // A session that could not be cleaned (a cancel that came late, say) must not carry another
-  // branch; its vote stands.
+  // A session that could not be reset, as after a late cancel, must not run another branch. Its
+  // vote remains valid.
   if (answers.failure) {
     connection_->Drop();
   } else {
     vote->position.to = LsnOf(answers.results.back().Text(0, 1));
     freshness_.NoteReset(answers.results.back());
   }
-  // As of TakeCleaning: what came in one message was judged by the settings before.
+  // As in TakeCleaning: all statements of one message saw the settings from before that message.
   if (vote->evidence.replicated) vote->evidence.replicated = connection_->IsSynchronous();
   return Yes(*vote);
 }
@@ -461,14 +460,14 @@ PostgresWorkSession::GivenVote PostgresWorkSession::VoteOf(const PgResult& answe
           .position = {.from = LsnOf(answer.Text(0, 2))}};
 }
 
-// Of a branch that is prepared.
+// For a branch that is prepared.
 PrepareAnswer PostgresWorkSession::Yes(const GivenVote& vote) {
   const std::string what = "PREPARE of " + ToString(*gid_);
   gid_.reset();
   rests_since_ = std::chrono::steady_clock::now();
   if (connection_->reports().unreplicated) {
-    // A failover would lose it. To roll it back means to wait for the same standby: that is left to
-    // the recovery scan.
+    // A failover would lose the branch. A rollback would wait for the same standby, so it is left
+    // to the recovery scan.
     connection_->Drop();
     return {.vote = Vote::kNo,
             .error = {.cause = Cause::kUnavailable,

@@ -1,9 +1,9 @@
-// A session that works on branches and prepares them.
+// A session that runs branches and prepares them.
 //
-// Round trips (each verb's own comment says why they suffice): Start 1, Execute 1 (3 with
-// keep_on_error), ExecuteStreamed 2 and one for each batch of rows, Prepare 1 for a branch known to
-// have changed rows and 2 or 3 for any other, Rollback 1. Start alone, where all statements were
-// announced and only change rows (work_ahead.cc).
+// Round trips (each operation's comment says why they suffice): Start 1, Execute 1 (3 with
+// keep_on_error), ExecuteStreamed 2 plus one for each batch of rows, Prepare 1 for a branch known
+// to have changed rows and 2 or 3 for any other, Rollback 1. If all statements were announced and
+// only change rows, Start's is the only one (work_ahead.cc).
 #pragma once
 
 #include <chrono>
@@ -47,7 +47,7 @@ class PostgresWorkSession final : public WorkSession {
                               JournalWord journal) override;
 
  private:
-  // A name of ours, so that a user's savepoints are left alone.
+  // A name that does not collide with the application's savepoints.
   static constexpr char kSavepoint[] = "assent_keep_on_error";
 
   WorkError LostBefore(const std::string& what) const;
@@ -67,13 +67,13 @@ class PostgresWorkSession final : public WorkSession {
   std::optional<WorkError> RenewIdleLimit(const std::string& what);
   std::optional<WorkError> MarkSavepoint(const std::string& what);
   std::optional<WorkError> ReleaseSavepoint(const std::string& what);
-  // Goes back to kSavepoint and drops it. False: the transaction has failed for good.
+  // Rolls back to kSavepoint and releases it. False: the transaction has failed irrecoverably.
   bool UndoToSavepoint();
-  // What became of a statement that the server has failed; undone if it was marked by kSavepoint.
+  // Handles a statement that failed on the server. If `marked`, undoes it by kSavepoint.
   WorkError Failed(const Failure& failure, const std::string& what, bool marked);
 
-  // Runs one statement, whose rows go to `take`. What is returned has their columns. `held`: where
-  // they are kept, if its limits are the statement's.
+  // Runs one statement, and passes its rows to `take`. The returned result has their columns.
+  // `held`: the buffer of the rows, if its limits apply to the statement.
   std::variant<PgResult, WorkError> Send(const std::string& sql, const std::vector<Value>& values,
                                          bool keep_on_error, const Connection::TakeRow& take,
                                          const HeldRows* held = nullptr);
@@ -81,50 +81,50 @@ class PostgresWorkSession final : public WorkSession {
   static bool HasChanged(const PgResult& result);
   // As ResultSet::rows_affected.
   static uint64_t CountOf(const PgResult& result, const std::string& sql);
-  // Rows through a cursor, and for what no cursor takes.
+  // Stream rows through a cursor, and without one for statements that no cursor accepts.
   StatementResult ReadCursor(Cursor& cursor, const Statement& statement, const std::string& what,
                              RowSink& sink);
   StatementResult StreamDirectly(const Statement& statement, RowSink& sink);
 
-  // ---- work_ahead.cc ----
-  // What was sent with Start, and is answered when it is asked for.
+  // ---- work_ahead.cc ----------------------------------------------------------------------------
+  // Work that Start has sent, whose results the later calls read.
   struct Ahead {
     size_t statements = 0;
     bool prepare = false;
   };
-  // Whether what was announced can be sent at once.
+  // Whether the announced work can be sent in one round trip.
   bool MayGoAhead(const StartOptions& options) const;
   std::optional<Failure> StartAhead(const Gid& gid, const StartOptions& options);
   std::variant<ResultSet, WorkError> ExecuteAhead(const std::string& sql);
-  // A vote, and where it stands in the server's log.
+  // A vote and its WAL position.
   struct GivenVote {
     XidEvidence evidence;
     VotePosition position;
   };
   PrepareAnswer PrepareAhead();
-  // The session is as new again after the cleaning that was sent with PREPARE, or lost. What that
-  // tells of the vote is added to it.
+  // Reads the results of the reset that was sent with PREPARE, and completes `vote` from them. The
+  // session is then clean, or lost.
   void TakeCleaning(GivenVote* vote);
-  // Drops what was sent ahead and not asked for. Its branch is rolled back if it was prepared.
+  // Discards the unread results of work sent ahead. Rolls back its branch if that was prepared.
   void DropAhead();
 
   PrepareAnswer No(WorkError error);
   PrepareAnswer Yes(const GivenVote& vote);
-  // From the answer to the last of StepsToPrepare(): nothing is known yet of where it ends.
+  // From the result of the last of StepsToPrepare(). The vote's end position is not known yet.
   GivenVote VoteOf(const PgResult& answer) const;
-  // Ends a branch that surely wrote nothing; nothing returned if that is not sure.
+  // Ends a branch that certainly wrote nothing. Returns nullopt if that is not certain.
   std::optional<PrepareAnswer> TryReadOnly();
   PrepareAnswer EndOnStandby();
   std::optional<PrepareAnswer> RefuseIfWritable();
   PrepareAnswer PrepareWriter();
-  // Ends whatever transaction there is and makes the session as new. False: it is lost.
+  // Rolls back any open transaction and resets the session. Returns false if the session is lost.
   bool Clean();
 
   const std::string cluster_;
   const std::string resource_;
-  const std::string forget_;                     // What makes the session as new,
+  const std::string forget_;                     // The SQL that resets the session,
   const std::vector<std::string> forget_steps_;  // and the shorter form after a PREPARE.
-  const ServerFacts server_;  // As it was at the start: a primary stays what it is.
+  const ServerFacts server_;  // Read at login: a primary is never demoted during a session.
   const std::shared_ptr<VotePositions> positions_;
   std::unique_ptr<Connection> connection_;
   Pipeline pipeline_;
@@ -135,7 +135,7 @@ class PostgresWorkSession final : public WorkSession {
   std::optional<Ahead> ahead_;
 
   std::optional<Gid> gid_;  // The open branch.
-  bool read_only_ = false;  // It was opened so.
+  bool read_only_ = false;  // It was opened read-only.
   bool must_not_write_ = false;
   std::optional<std::chrono::steady_clock::time_point> deadline_;
   std::chrono::steady_clock::time_point idle_limit_set_;
@@ -144,7 +144,7 @@ class PostgresWorkSession final : public WorkSession {
   // The first failed statement of the open branch: it can only roll back.
   std::optional<WorkError> failed_;
   bool wrote_ = false;      // A statement has changed rows.
-  std::string statements_;  // The texts of all statements up to that one.
+  std::string statements_;  // The SQL of all statements up to that one.
 };
 
 }  // namespace assent::adapters::postgres

@@ -1,6 +1,7 @@
-// Statements whose rows go to a sink. A query is read through a cursor: the server then holds no
-// more than a batch, and a slow reader does not run into statement_timeout. What no cursor takes (a
-// change with RETURNING, SHOW, EXPLAIN) the server holds as a whole until it is read.
+// Streams a statement's rows to a sink. A query is read through a cursor, so that the server holds
+// at most one batch, and a slow reader does not trigger statement_timeout. For statements that no
+// cursor accepts (a change with RETURNING, SHOW, EXPLAIN), the server holds the whole result until
+// it is read.
 #include <utility>
 
 #include "adapters/postgres/statement.h"
@@ -25,8 +26,8 @@ Result<StatementResult> PostgresWorkSession::ExecuteStreamed(const Statement& st
   Cursor cursor(*connection_);
   auto opened = cursor.Open(statement.sql, parameters);
   if (auto* failure = std::get_if<Failure>(&opened)) {
-    // Nothing was done yet. If it is the cursor that does not fit, the statement alone succeeds; if
-    // it is the statement, it fails with its own words.
+    // Nothing has run yet. If the cursor was the problem, the statement succeeds without it;
+    // otherwise it fails with its own error.
     if (fit == CursorFit::kPerhaps && !failure->lost && UndoToSavepoint()) {
       return StreamDirectly(statement, sink);
     }
@@ -48,7 +49,7 @@ StatementResult PostgresWorkSession::ReadCursor(Cursor& cursor, const Statement&
     const auto& rows = std::get<PgResult>(answer);
     bool wanted = !first || sink.Columns(ColumnsOf(rows));
     for (int row = 0; wanted && row < rows.rows(); ++row) wanted = sink.Row(ValuesOf(rows, row));
-    // Functions of the query may have done a part of their work: nobody can tell which.
+    // The query's functions may have done an unknown part of their work.
     if (!wanted) return {.error = FailStatement(NotWanted(what), false)};
   }
   auto closed = cursor.Close();
@@ -58,8 +59,8 @@ StatementResult PostgresWorkSession::ReadCursor(Cursor& cursor, const Statement&
   return {};
 }
 
-// Few rows are held until the server has ended the statement, so that no slow reader keeps it from
-// that; more go to the sink as they come.
+// A small result is buffered until the statement has ended, so that a slow reader can't delay that.
+// A larger one goes to the sink as it arrives.
 StatementResult PostgresWorkSession::StreamDirectly(const Statement& statement, RowSink& sink) {
   // That timeout also ends a connection whose reader is slow. If this fails, so does the statement.
   if (gid_ && !OnlyChanges(statement.sql)) connection_->Run("SET LOCAL tcp_user_timeout = 0");
