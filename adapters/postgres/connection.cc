@@ -143,7 +143,8 @@ std::variant<std::unique_ptr<Connection>, WorkError> Connection::Open(const Conn
   auto settled = opened->Run(SettingsText(options, purpose) +
                              "; SELECT pg_catalog.pg_backend_pid(), (EXTRACT(epoch FROM "
                              "pg_catalog.pg_postmaster_start_time()) * 1000000)::int8, " +
-                             MayTryWalSql() + ", NOT pg_catalog.pg_is_in_recovery()");
+                             MayTryWalSql() + ", NOT pg_catalog.pg_is_in_recovery(), " +
+                             (purpose == Purpose::kWork ? EnableConnectionCheckSql() : "false"));
   if (auto* failure = std::get_if<Failure>(&settled)) {
     return WorkError{.cause = Cause::kUnavailable,
                      .code = failure->code,
@@ -153,6 +154,7 @@ std::variant<std::unique_ptr<Connection>, WorkError> Connection::Open(const Conn
   opened->backend_ = static_cast<int>(std::get<PgResult>(settled).Number(0, 0));
   opened->server_start_ = std::get<PgResult>(settled).Text(0, 1);
   opened->reads_wal_ = std::get<PgResult>(settled).IsTrue(0, 2);
+  opened->connection_check_ = std::get<PgResult>(settled).IsTrue(0, 4);
   opened->behind_pooler_ = opened->backend_ != PQbackendPID(connection);
   if (options.current_server != nullptr) {
     opened->generation_ =

@@ -130,6 +130,8 @@ class Connection {
   const std::string& server_start() const { return server_start_; }
   // Something between us and the server answers for it: a connection pooler.
   bool behind_pooler() const { return behind_pooler_; }
+  // As in LoginFacts.
+  bool connection_check() const { return connection_check_; }
 
   // Nothing but SET client_encoding makes it otherwise.
   bool text_is_utf8() const;
@@ -187,6 +189,7 @@ class Connection {
   int backend_ = 0;
   std::string server_start_;
   bool behind_pooler_ = false;
+  bool connection_check_ = false;
   bool reads_wal_ = false;
   Reports reports_;
 

@@ -54,13 +54,6 @@ namespace {
 
 using NamesAndValues = std::vector<std::pair<std::string, std::string>>;
 
-// Ends a running statement when its connection is lost. The setting exists from version 14, and
-// only some platforms accept it.
-constexpr char kCheckConnection[] =
-    "CASE WHEN pg_catalog.current_setting('client_connection_check_interval', true) = '0'"
-    " AND pg_catalog.version() LIKE '%linux%'"
-    " THEN pg_catalog.set_config('client_connection_check_interval', '1s', false) END";
-
 NamesAndValues SettingsOf(const ConnectOptions& options, Purpose purpose) {
   // Output formats in which values read back unchanged.
   NamesAndValues settings = {
@@ -93,39 +86,62 @@ NamesAndValues SettingsOf(const ConnectOptions& options, Purpose purpose) {
   return settings;
 }
 
+NamesAndValues SettingsAfterReset(const ConnectOptions& options, LoginFacts login) {
+  NamesAndValues settings = SettingsOf(options, Purpose::kWork);
+  if (login.connection_check) settings.emplace_back("client_connection_check_interval", "1s");
+  return settings;
+}
+
+std::string SetStatements(const NamesAndValues& settings) {
+  std::string text;
+  for (const auto& [name, value] : settings) {
+    text += (text.empty() ? "SET " : "; SET ") + name + " = '" + value + "'";
+  }
+  return text;
+}
+
+// The last step of a reset. `has_prepared` is its first column.
+std::string StateQuery(const std::string& has_prepared, LoginFacts login) {
+  return "SELECT " + has_prepared + ", " +
+         (login.has_position ? "pg_catalog.pg_current_wal_insert_lsn(), " : "NULL, ") +
+         kSynchronous +
+         ", pg_catalog.current_setting('plpgsql.variable_conflict', true) IS NOT NULL"
+         ", pg_catalog.current_setting('default_transaction_read_only') = 'on'"
+         ", pg_catalog.pg_advisory_unlock_all()";
+}
+
 }  // namespace
 
 std::string SettingsText(const ConnectOptions& options, Purpose purpose) {
-  std::string text;
-  for (const auto& [name, value] : SettingsOf(options, purpose)) {
-    text += (text.empty() ? "SET " : "; SET ") + name + " = '" + value + "'";
-  }
+  const std::string text = SetStatements(SettingsOf(options, purpose));
   // Drops any default role of this user: branches are finished as their owner, which is the user
   // itself (RESET ROLE would return to the default role).
-  if (purpose == Purpose::kFinish) text += "; SET ROLE NONE";
-  if (purpose == Purpose::kWork) text.append("; SELECT ").append(kCheckConnection);
-  return text;
+  return purpose == Purpose::kFinish ? text + "; SET ROLE NONE" : text;
 }
 
-std::vector<std::string> ForgetSteps(const ConnectOptions& options, bool no_position) {
+// The setting exists from version 14, and only some platforms accept it.
+std::string EnableConnectionCheckSql() {
+  return "CASE WHEN pg_catalog.current_setting('client_connection_check_interval', true) = '0'"
+         " AND pg_catalog.version() LIKE '%linux%'"
+         " THEN pg_catalog.set_config('client_connection_check_interval', '1s', false) END"
+         " IS NOT NULL";
+}
+
+// These steps are prepared statements, so one query is cheaper than a SET for each setting.
+std::vector<std::string> ForgetSteps(const ConnectOptions& options, LoginFacts login) {
   std::string last =
-      std::string(
-          "SELECT EXISTS (SELECT FROM pg_catalog.pg_prepared_statement() WHERE from_sql), ") +
-      (no_position ? "NULL, " : "pg_catalog.pg_current_wal_insert_lsn(), ") + kSynchronous +
-      ", pg_catalog.current_setting('plpgsql.variable_conflict', true) IS NOT NULL"
-      ", pg_catalog.current_setting('default_transaction_read_only') = 'on'"
-      ", pg_catalog.pg_advisory_unlock_all()";
-  for (const auto& [name, value] : SettingsOf(options, Purpose::kWork)) {
+      StateQuery("EXISTS (SELECT FROM pg_catalog.pg_prepared_statement() WHERE from_sql)", login);
+  for (const auto& [name, value] : SettingsAfterReset(options, login)) {
     last += ", pg_catalog.set_config('" + name + "', '" + value + "', false)";
   }
-  last.append(", ").append(kCheckConnection);
   return {"RESET ROLE", "RESET ALL", "DISCARD SEQUENCES", std::move(last)};
 }
 
-std::string ForgetText(const ConnectOptions& options, bool no_position) {
-  std::string text = "DEALLOCATE ALL; SET SESSION AUTHORIZATION DEFAULT; CLOSE ALL; UNLISTEN *";
-  for (const std::string& step : ForgetSteps(options, no_position)) text += "; " + step;
-  return text;
+// This text is parsed for every branch, and SET needs no plan.
+std::string ForgetText(const ConnectOptions& options, LoginFacts login) {
+  return "DEALLOCATE ALL; SET SESSION AUTHORIZATION DEFAULT; CLOSE ALL; UNLISTEN *; RESET ROLE; "
+         "RESET ALL; DISCARD SEQUENCES; " +
+         SetStatements(SettingsAfterReset(options, login)) + "; " + StateQuery("false", login);
 }
 
 }  // namespace assent::adapters::postgres
