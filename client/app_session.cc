@@ -14,6 +14,7 @@ AppSession::AppSession(uint64_t connection_id, const std::shared_ptr<SessionGuar
     }
   };
   calls_ = AppSession(connection_id, std::move(execute)).calls_;
+  if (guard->warnings()) ReadPositions([guard] { return guard->warnings().value_or(0); });
 }
 
 }  // namespace assent::client

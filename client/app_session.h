@@ -128,6 +128,17 @@ class AppSession {
   // For driver integrations.
   AppSession(uint64_t connection_id, const std::shared_ptr<SessionGuard>& guard);
 
+  // Lets the session vote without its agent on MySQL, and where commits wait for a replica. Call it
+  // before the first transaction. The callable must then read and return the result of a SELECT.
+  // `warnings` returns the number of notices and warnings that PostgreSQL has sent on this
+  // connection; only a warning shows that a wait for the standby was cancelled. On MySQL and
+  // MariaDB, return 0.
+  void ReadPositions(std::function<uint64_t()> warnings) const {
+    *calls_->warnings = std::move(warnings);
+  }
+  bool reads_positions() const { return tells() && *calls_->warnings != nullptr; }
+  uint64_t warnings() const { return reads_positions() ? (*calls_->warnings)() : 0; }
+
   // Null for a session that was made from callables.
   SessionGuard* guard() const { return guard_.get(); }
   // With a guard: the error of the last statement of libassent, if it failed.
@@ -165,6 +176,8 @@ class AppSession {
     std::function<Status(std::string*)> wait;
     std::chrono::steady_clock::time_point made = std::chrono::steady_clock::now();
     std::shared_ptr<internal::SessionVote> vote = std::make_shared<internal::SessionVote>();
+    std::shared_ptr<std::function<uint64_t()>> warnings =
+        std::make_shared<std::function<uint64_t()>>();
   };
   std::shared_ptr<const Calls> calls_;  // Shared by copies.
   std::shared_ptr<SessionGuard> guard_;

@@ -56,6 +56,8 @@ class SessionGuard {
   // Whether the branch reads from a snapshot that was taken when it began.
   virtual bool has_snapshot() const { return false; }
   virtual std::optional<Dialect> dialect() const { return std::nullopt; }
+  // If it returns a value, the guard supports AppSession::ReadPositions with this count.
+  virtual std::optional<uint64_t> warnings() const { return std::nullopt; }
 };
 
 }  // namespace assent::client

@@ -57,6 +57,7 @@ void Fill(const history::Report& from, v1::HistoryChecked* to) {
   to->set_server(Words(from.server));
   to->set_stamp(ToString(from.now));
   to->set_synchronous(from.synchronous);
+  to->set_session_positions(from.session_positions);
   if (from.row) Fill(*from.row, to->mutable_row());
   to->set_table_problem(Words(from.table_problem));
   for (const history::Presence one : from.presence) {
@@ -74,6 +75,7 @@ history::Report FromProto(const v1::HistoryChecked& from) {
                          .server = Words(from.server()),
                          .now = history::ParseStamp(from.stamp()),
                          .synchronous = from.synchronous(),
+                         .session_positions = from.session_positions(),
                          .table_problem = Words(from.table_problem())};
   if (from.has_row()) report.row = FromProto(from.row());
   for (const int one : from.presence()) {

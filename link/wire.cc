@@ -80,6 +80,7 @@ void FillSteps(adapters::BranchSteps from, v1::BranchSteps* to) {
   to->set_trace_check(std::move(from.trace_check));
   to->set_prepare_check_plan(std::move(from.prepare_check_plan));
   to->set_one_phase_check_plan(std::move(from.one_phase_check_plan));
+  to->set_position(std::move(from.position));
 }
 
 }  // namespace

@@ -55,6 +55,7 @@ struct Ticket {
   std::string evidence;
   bool read_only = false;  // Otherwise: yes.
   history::Stamp stamp{};  // Set by the leader, which takes it from the evidence.
+  std::string position{};  // As in assent.v1.Ticket.
 };
 
 // A word for programs beside the status; the numbers are those of assent.v1.Reason.

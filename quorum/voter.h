@@ -37,7 +37,8 @@ class Voter {
   };
 
   // The branch's vote is requested. The vote may be sent once the entry is durable; the entry may
-  // be written while the database prepares. nullopt if it already exists, or the voter has refused.
+  // be written while the database prepares. nullopt if it already exists, the voter has refused, or
+  // the outcome is known.
   std::optional<Entry> Bind();
   // The branch wrote nothing. The database keeps no trace of it, so the journal must.
   std::optional<Entry> Read();

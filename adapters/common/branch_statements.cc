@@ -1,5 +1,6 @@
 #include "adapters/common/branch_statements.h"
 
+#include "adapters/common/own_vote_sql.h"
 #include "adapters/common/xid.h"
 #include "base/concat.h"
 
@@ -46,7 +47,7 @@ void AddPostgresSteps(const Gid& gid, BranchStatements* to) {
 
 // A demoted server still executes XA statements, which the new primary never sees.
 void AddXaSteps(const Gid& gid, BranchStatements* to) {
-  const bool compound = !to->mark.empty();  // Only MariaDB has marks and compound statements.
+  const bool compound = HasCompoundPrepare(*to);
   const auto on_primary = [&](const std::string& sql) -> std::vector<std::string> {
     if (!compound) return {to->check_primary, sql};
     return {Concat({"BEGIN NOT ATOMIC ", to->check_primary, "; ", sql, "; END"})};
@@ -68,8 +69,8 @@ BranchStatements StatementsFor(const Kind& kind, const Gid& gid, const BranchTer
   if (terms.mark && kind.vote_itself != nullptr && (terms.tells || !kind.vote_needs_answer)) {
     kind.vote_itself(gid, *terms.mark, &statements);
   }
-  if (kind.require_finishable != nullptr && !terms.agent_user.empty()) {
-    kind.require_finishable(terms.agent_user, terms.identity, &statements);
+  if (kind.require_finishable != nullptr && !terms.agent.user.empty()) {
+    kind.require_finishable(terms.agent, &statements);
   }
   if (terms.one_phase && statements.prepare_tells && kind.commit_in_one_phase != nullptr) {
     kind.commit_in_one_phase(gid, &statements);

@@ -17,9 +17,7 @@ struct BranchTerms {
   std::optional<SessionMark> mark{};
   bool tells = false;
   bool plans = false;
-  // Of the agent that has to finish the branch. Empty: unknown.
-  std::string agent_user{};
-  std::string identity{};
+  FinishingAgent agent{};
   std::optional<Promotion> promotion{};
 };
 

@@ -3,6 +3,8 @@
 #pragma once
 
 #include <chrono>
+#include <cstdint>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -32,6 +34,7 @@ struct BranchSteps {
   std::string trace_check;
   std::string prepare_check_plan;
   std::string one_phase_check_plan;
+  std::string position;
 };
 
 // The SQL of each step of a branch that an application holds on a session of its own
@@ -56,11 +59,34 @@ struct BranchStatements {
   BranchSteps steps{};
 };
 
-// By what the session of an application is known that votes for itself. Nothing in it needs
-// quoting.
+enum class PositionUse : uint8_t {
+  kNone,   // The resource takes no positions from sessions, or the client can't read them.
+  kLater,  // An agent must verify the session first.
+  kRead,   // The session gets BranchSteps::position.
+};
+
+// Identifies an application's session that votes for itself. Nothing in it needs quoting.
 struct SessionMark {
-  std::string text;           // Drawn for the connection.
-  std::string connection_id;  // As its database counts them.
+  std::string text;                  // Chosen at random for the connection.
+  std::string connection_id;         // The database's id of the session.
+  bool accepts_empty_token = false;  // assent.v1.AppHeld.positions.
+  PositionUse use = PositionUse::kNone;
+};
+
+// When a session's own vote needs a position.
+enum class PositionNeed : uint8_t {
+  kToProveFailover,  // While commits wait for a replica, unless no agent could vote instead.
+  kWithStandby,      // While commits wait for a replica: it also shows that the wait has ended.
+  kAlways,           // Its query also checks the mark.
+};
+
+// The agent that has to finish a branch.
+struct FinishingAgent {
+  std::string user{};      // Empty: unknown.
+  std::string identity{};  // As in ProbeReport.
+  std::string server{};    // As in ProbeReport.
+  // It has verified that the branch's session is on this run of this database.
+  bool verified_session = false;
 };
 
 // Describes the local transaction that becomes a branch. Both are empty on PostgreSQL.
@@ -92,19 +118,22 @@ struct Kind {
   void (*add_steps)(const Gid& gid, BranchStatements* to) = nullptr;
   // Changes them for a serializable transaction, before any of the functions below.
   void (*order_commit)(const Gid& gid, BranchStatements* to) = nullptr;
-  // Makes `prepare` fail before it prepares a branch that an agent with this user and this
-  // ProbeReport.identity could not finish. Null: neither decides who can finish a branch.
-  // Call it after vote_itself.
-  void (*require_finishable)(const std::string& user, const std::string& identity,
-                             BranchStatements* to) = nullptr;
+  // Makes `prepare` fail before it prepares a branch that this agent could not finish. Null: any
+  // agent of the server can. Call it after vote_itself.
+  void (*require_finishable)(const FinishingAgent& agent, BranchStatements* to) = nullptr;
   // Changes them, as `statements` made them, for a session that votes for itself. Null: none of
   // this kind can.
   void (*vote_itself)(const Gid& gid, const SessionMark& mark, BranchStatements* to) = nullptr;
   // Such a session can only vote if its driver hands on what a statement answers.
   bool vote_needs_answer = false;
+  PositionNeed position_need = PositionNeed::kToProveFailover;
   // From the evidence of its first vote, which its agent gave: that of the next ones, where "{}"
   // stands for what `prepare` tells.
   std::string (*later_evidence)(const std::string& evidence) = nullptr;
+  // Converts Ticket.position to history::Stamp::position, and adds it to the evidence if agents
+  // read it there. Idempotent. Returns nothing for a malformed token.
+  std::optional<std::string> (*read_position)(std::string_view token,
+                                              std::string* evidence) = nullptr;
 
   // Adds the statements of a one-phase commit, after the two functions above. Null: the database
   // keeps no evidence of one.

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "adapters/common/own_vote_sql.h"
 #include "adapters/common/xid.h"
 #include "base/concat.h"
 
@@ -95,7 +96,8 @@ void PromoteOnPostgres(const Gid& gid, const Promotion& /*promotion*/, BranchSta
            .promote = std::exchange(to->tag, {}),
            .other_session_token = std::move(steps.other_session_token),
            .marker_check = std::move(steps.marker_check),
-           .ended_token = std::move(steps.ended_token)};
+           .ended_token = std::move(steps.ended_token),
+           .position = std::move(steps.position)};
   steps.promote.push_back(Concat({"SELECT ", kTransactionStartSql}));
   to->begin.clear();
 }
@@ -109,8 +111,7 @@ void PromoteOnXa(const Gid& gid, const Promotion& promotion, BranchStatements* t
   // This only checks the table and the privilege. ROLLBACK TO SAVEPOINT could undo an early row,
   // and on MySQL that leaves a gap lock which blocks all other promoted branches.
   to->steps.promote = {insert + "SELECT '', '' FROM DUAL WHERE FALSE"};
-  // With a mark, `prepare` is one compound statement.
-  if (to->mark.empty()) {
+  if (!HasCompoundPrepare(*to)) {
     to->prepare.insert(to->prepare.begin(), record);
     return;
   }

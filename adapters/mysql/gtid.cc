@@ -1,35 +1,17 @@
 #include "adapters/mysql/gtid.h"
 
 #include <algorithm>
-#include <cctype>
 #include <cstdint>
 #include <map>
 #include <utility>
 #include <vector>
 
+#include "adapters/common/own_vote_evidence.h"
 #include "adapters/common/text.h"
+#include "base/concat.h"
 
 namespace assent::adapters::mysql {
 namespace {
-
-// Without spaces and line ends, which MySQL puts behind commas.
-std::vector<std::string_view> Split(std::string_view text, char separator) {
-  std::vector<std::string_view> parts;
-  while (true) {
-    const size_t end = std::min(text.find(separator), text.size());
-    std::string_view part = text.substr(0, end);
-    while (!part.empty() && std::isspace(static_cast<unsigned char>(part.front())) != 0) {
-      part.remove_prefix(1);
-    }
-    parts.push_back(part);
-    if (end == text.size()) return parts;
-    text.remove_prefix(end + 1);
-  }
-}
-
-bool IsNumber(std::string_view text) {
-  return !text.empty() && std::isdigit(static_cast<unsigned char>(text.front())) != 0;
-}
 
 // "17" or "12-19".
 bool Covers(std::string_view interval, uint64_t number) {
@@ -45,16 +27,16 @@ using GtidIntervals = std::map<GtidSource, std::vector<std::pair<uint64_t, uint6
 
 GtidIntervals IntervalsOf(Flavour flavour, std::string_view gtids) {
   GtidIntervals intervals;
-  for (std::string_view one : Split(gtids, ',')) {
+  for (std::string_view one : SplitGtids(gtids, ',')) {
     const std::vector<std::string_view> parts =
-        Split(one, flavour == Flavour::kMariadb ? '-' : ':');
+        SplitGtids(one, flavour == Flavour::kMariadb ? '-' : ':');
     GtidSource source{parts.front(), ""};
     if (flavour == Flavour::kMariadb) {
       if (parts.size() == 3) intervals[source].emplace_back(0, ToUnsigned(parts[2]));
       continue;
     }
     for (size_t i = 1; i < parts.size(); ++i) {
-      if (IsNumber(parts[i])) {
+      if (IsGtidInterval(parts[i])) {
         // Without a dash, find() + 1 is 0.
         intervals[source].emplace_back(ToUnsigned(parts[i]),
                                        ToUnsigned(parts[i].substr(parts[i].find('-') + 1)));
@@ -86,7 +68,7 @@ bool StemsFrom(Flavour flavour, std::string_view applied, std::string_view posit
                std::string_view known) {
   const GtidIntervals of_primary = IntervalsOf(flavour, position);
   bool shares = false;
-  for (std::string_view one : Split(applied, ',')) {
+  for (std::string_view one : SplitGtids(applied, ',')) {
     for (const auto& [source, intervals] : IntervalsOf(flavour, one)) {
       if (!of_primary.contains(source)) continue;
       // A uuid is proof enough, and MySQL may send a transaction before it counts it as executed.
@@ -98,17 +80,17 @@ bool StemsFrom(Flavour flavour, std::string_view applied, std::string_view posit
 }
 
 Received InExecuted(std::string_view gtid, std::string_view executed) {
-  const std::vector<std::string_view> wanted = Split(gtid, ':');
+  const std::vector<std::string_view> wanted = SplitGtids(gtid, ':');
   if (wanted.size() < 2) return Received::kUnknown;
   const std::string_view wanted_tag = wanted.size() > 2 ? wanted[1] : "";
   Received answer = Received::kUnknown;
-  for (std::string_view of_server : Split(executed, ',')) {
+  for (std::string_view of_server : SplitGtids(executed, ',')) {
     std::string_view tag;
-    const std::vector<std::string_view> parts = Split(of_server, ':');
+    const std::vector<std::string_view> parts = SplitGtids(of_server, ':');
     if (parts.front() != wanted.front()) continue;
     answer = Received::kNo;
     for (size_t i = 1; i < parts.size(); ++i) {
-      if (!IsNumber(parts[i])) {
+      if (!IsGtidInterval(parts[i])) {
         tag = parts[i];
       } else if (tag == wanted_tag && Covers(parts[i], ToUnsigned(wanted.back()))) {
         return Received::kYes;
@@ -119,11 +101,11 @@ Received InExecuted(std::string_view gtid, std::string_view executed) {
 }
 
 Received InStates(std::string_view gtid, std::string_view states) {
-  const std::vector<std::string_view> wanted = Split(gtid, '-');
+  const std::vector<std::string_view> wanted = SplitGtids(gtid, '-');
   if (wanted.size() != 3) return Received::kUnknown;
   Received answer = Received::kUnknown;
-  for (std::string_view state : Split(states, ',')) {
-    const std::vector<std::string_view> last = Split(state, '-');
+  for (std::string_view state : SplitGtids(states, ',')) {
+    const std::vector<std::string_view> last = SplitGtids(state, '-');
     if (last.size() != 3 || last[0] != wanted[0] || last[1] != wanted[1]) continue;
     if (ToUnsigned(last[2]) >= ToUnsigned(wanted[2])) return Received::kYes;
     answer = Received::kNo;
@@ -132,24 +114,8 @@ Received InStates(std::string_view gtid, std::string_view states) {
 }
 
 std::string ExecutedQuestion(Flavour flavour) {
-  if (flavour == Flavour::kMariadb) return "SELECT @@global.gtid_binlog_pos";
-  // Where the mode is another one, old ones may be left.
-  return "SELECT IF(@@global.gtid_mode = 'ON', @@global.gtid_executed, '')";
-}
-
-std::string LastOf(std::string_view self, std::string_view executed) {
-  // Of several domains of MariaDB nobody knows which is meant.
-  if (self.empty()) return std::string(Split(executed, ',').size() == 1 ? executed : "");
-  for (std::string_view of_server : Split(executed, ',')) {
-    const std::vector<std::string_view> parts = Split(of_server, ':');
-    if (parts.front() != self) continue;
-    uint64_t last = 0;
-    for (size_t i = 1; i < parts.size() && IsNumber(parts[i]); ++i) {  // Up to the first tag.
-      last = ToUnsigned(parts[i].substr(parts[i].find('-') + 1));
-    }
-    if (last > 0) return std::string(self) + ":" + std::to_string(last);
-  }
-  return "";
+  return Concat(
+      {"SELECT ", flavour == Flavour::kMariadb ? kMariadbExecutedSql : kMysqlExecutedSql});
 }
 
 std::variant<ServerLog, SqlError> ReadLog(Connection& connection) {
@@ -166,7 +132,7 @@ std::variant<ServerLog, SqlError> ReadLog(Connection& connection) {
 Received HasReceived(Flavour flavour, const ServerLog& log, const std::string& gtid) {
   const bool mariadb = flavour == Flavour::kMariadb;
   // What a server has written itself it may have been told to forget (RESET MASTER).
-  const std::vector<std::string_view> parts = Split(gtid, mariadb ? '-' : ':');
+  const std::vector<std::string_view> parts = SplitGtids(gtid, mariadb ? '-' : ':');
   if (parts[mariadb && parts.size() > 1 ? 1 : 0] == log.self) return Received::kUnknown;
   if (mariadb && gtid.ends_with('-')) return Received::kUnsure;
   return mariadb ? InStates(gtid, log.known) : InExecuted(gtid, log.known);

@@ -6,6 +6,7 @@
 #include <string_view>
 #include <variant>
 
+#include "adapters/common/gtid_text.h"
 #include "adapters/mysql/connection.h"
 
 namespace assent::adapters::mysql {
@@ -27,9 +28,6 @@ Received InStates(std::string_view gtid, std::string_view states);
 
 // Asks a server for what it has executed; one row, one column. Empty: it gives out no GTIDs.
 std::string ExecutedQuestion(Flavour flavour);
-// The last that the server itself has given out by then: `self` is its uuid, or empty on MariaDB.
-// Who has that has all before it, since replicas receive in order. Empty: it can't be told. Pure.
-std::string LastOf(std::string_view self, std::string_view executed);
 
 // Whether a replica that has applied `applied` has all of `wanted`. Of MariaDB both are positions,
 // "0-4-15,1-5-16", and numbers are compared in each domain, as MASTER_GTID_WAIT does it

@@ -1,5 +1,6 @@
 #include "adapters/mysql/history.h"
 
+#include <algorithm>
 #include <set>
 
 #include "adapters/common/history.h"
@@ -34,6 +35,20 @@ Presence PresenceInLog(Flavour flavour, const ServerLog& log, const history::Pro
   const bool exact = ParseEvidence(probe.evidence).holder == Holder::kAgent ||
                      HasReceived(flavour, log, probe.position) != Received::kNo;
   return known == Received::kNo && exact ? Presence::kMissing : Presence::kUnknown;
+}
+
+// For the rows of SHOW VARIABLES or SHOW STATUS.
+bool IsAnyOn(const std::vector<Row>& rows) {
+  return std::ranges::any_of(rows, [](const Row& row) { return !IsOff(row[1].value_or("OFF")); });
+}
+
+// False also if semi-synchronous replication has fallen back to asynchronous.
+bool WaitsForReplica(Connection& connection) {
+  const auto status = connection.Query(
+      "SHOW GLOBAL STATUS WHERE Variable_name IN ('Rpl_semi_sync_master_status', "
+      "'Rpl_semi_sync_source_status')");
+  const auto* rows = std::get_if<std::vector<Row>>(&status);
+  return rows != nullptr && IsAnyOn(*rows);
 }
 
 }  // namespace
@@ -71,9 +86,10 @@ Status HistoryCheck::Describe(history::Report* report) {
   if (Status primary = Proven(WhyNotPrimary(connection_)); !primary.ok()) return primary;
   auto identity = identity_.Read(connection_);
   if (!identity.ok()) return identity.status();
-  const auto answers =
-      connection_.QueryEach({ExecutedQuestion(facts.flavour),
-                             "SHOW GLOBAL VARIABLES LIKE 'rpl_semi_sync_master_enabled'"});
+  const auto answers = connection_.QueryEach(
+      {ExecutedQuestion(facts.flavour),
+       "SHOW GLOBAL VARIABLES WHERE Variable_name IN ('rpl_semi_sync_master_enabled', "
+       "'rpl_semi_sync_source_enabled')"});
   if (const auto* error = std::get_if<SqlError>(&answers.back()))
     return Unavailable(TextOf(*error));
   const std::string executed = std::get<std::vector<Row>>(answers[0]).at(0)[0].value_or("");
@@ -82,7 +98,13 @@ Status HistoryCheck::Describe(history::Report* report) {
   report->server = facts.server_uuid.empty() ? facts.instance.substr(0, facts.instance.rfind('@'))
                                              : facts.server_uuid;
   report->now = StampAt(facts, options_, LastOf(facts.server_uuid, executed));
-  report->synchronous = !semi_sync.empty() && !IsOff(semi_sync[0][1].value_or("OFF"));
+  report->synchronous = IsAnyOn(semi_sync);
+  report->session_positions = report->synchronous;
+  if (facts.flavour == Flavour::kMysql) {
+    // Succession refuses an asynchronous replica only for the GTIDs that this agent has seen.
+    report->session_positions =
+        executed.empty() || (report->synchronous && WaitsForReplica(connection_));
+  }
   return Ok();
 }
 

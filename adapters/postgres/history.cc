@@ -31,6 +31,14 @@ bool ForkedAfter(const ServerFacts& server, std::string_view position) {
          ToUnsigned(position.substr(colon + 1)) <= *server.took_over_at;
 }
 
+bool IsPositionPublic(Connection& connection) {
+  const auto answer = connection.Run(
+      "SELECT pg_catalog.has_function_privilege('public', "
+      "'pg_catalog.pg_current_wal_insert_lsn()', 'EXECUTE')");
+  const auto* result = std::get_if<PgResult>(&answer);
+  return result != nullptr && result->IsTrue(0, 0);
+}
+
 Result<std::set<std::string>> ColumnAsSet(Connection& connection, const std::string& sql) {
   const auto answer = connection.Run(sql);
   if (const auto* failure = std::get_if<Failure>(&answer)) return Unavailable(failure->Text());
@@ -54,6 +62,8 @@ Result<history::Report> HistoryCheck::Run(const history::Query& query, const Ser
                          .server = "timeline " + std::to_string(server.timeline),
                          .now = StampAt(connection_, server, server.written_to),
                          .synchronous = server.synchronous};
+  report.session_positions =
+      server.synchronous && server.has_position() && IsPositionPublic(connection_);
   if (!query.run.empty() && query.run != report.now.run) positions_.Distrust(server.timeline);
   if (Status probed = ProbeAll(query, server, &report); !probed.ok()) return probed;
   if (Status read = ReadRow(query, &report); !read.ok()) return read;

@@ -97,6 +97,7 @@ struct Report {
   std::string server{};        // Stays the same when the server restarts, but not at a failover.
   Stamp now{};
   bool synchronous = false;          // Commits wait for a replica.
+  bool session_positions = false;    // Sessions may vote for themselves with a position.
   std::optional<Mark> row{};         // After the write. Unset: the agent may not read the table.
   std::string table_problem{};       // Why marks can't be stored.
   std::string table_remedy{};        // Not sent over links.

@@ -124,11 +124,14 @@ class MysqlGuard final : public SessionGuard {
 
   const void* connection() const override { return &connection_; }
   std::optional<Dialect> dialect() const override { return Dialect::kMysql; }
+  std::optional<uint64_t> warnings() const override { return 0; }
 
   std::string Execute(const std::string& text) override {
     const std::lock_guard lock(mutex_);
-    Send(text);
-    return {};
+    const std::unique_ptr<sql::Statement> statement(connection_.createStatement());
+    if (!statement->execute(text)) return {};
+    const std::unique_ptr<sql::ResultSet> rows(statement->getResultSet());
+    return rows != nullptr && rows->next() ? rows->getString(1).asStdString() : "";
   }
 
   std::optional<WorkError> Begun() override {

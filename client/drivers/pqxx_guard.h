@@ -78,6 +78,25 @@ class PqxxWork final : public pqxx::dbtransaction {
   bool ended_locally_ = false;
 };
 
+// libpqxx 7.10 deprecates errorhandler, but its successor would replace the application's handler.
+#pragma GCC diagnostic push
+#pragma GCC diagnostic ignored "-Wdeprecated-declarations"
+// Counts the server's notices while it exists. The newest handler is called first.
+class PqxxNoticeCounter final : public pqxx::errorhandler {
+ public:
+  PqxxNoticeCounter(pqxx::connection& connection, uint64_t* count)
+      : errorhandler(connection), count_(count) {}
+
+  bool operator()(const char* /*message*/) noexcept override {
+    ++*count_;
+    return true;
+  }
+
+ private:
+  uint64_t* const count_;
+};
+#pragma GCC diagnostic pop
+
 class PqxxGuard final : public SessionGuard {
  public:
   PqxxGuard(pqxx::connection& connection, PqxxOptions options)
@@ -113,7 +132,10 @@ class PqxxGuard final : public SessionGuard {
   std::optional<Dialect> dialect() const override { return Dialect::kPostgres; }
   bool has_snapshot() const override { return working_ && snapshot_; }
 
+  std::optional<uint64_t> warnings() const override { return notices_; }
+
   std::string Execute(const std::string& sql) override {
+    const PqxxNoticeCounter counter(connection_, &notices_);
     const pqxx::result result = PqxxWork(connection_).exec(sql);
     return result.empty() ? "" : result[0][0].c_str();
   }
@@ -208,6 +230,7 @@ class PqxxGuard final : public SessionGuard {
   // Each outlives its branch, so that a late exec() throws, also during the branches that follow.
   std::array<std::optional<PqxxWork>, 64> works_;
   size_t branches_ = 0;
+  uint64_t notices_ = 0;
   PqxxWork* work_ = nullptr;
   std::atomic<bool> working_ = false;
   bool snapshot_ = false;

@@ -6,6 +6,7 @@
 #include <deque>
 #include <map>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "base/types/history.h"
@@ -16,8 +17,8 @@ namespace assent::coordinator {
 // The upper half of a mark's number is its generation.
 inline constexpr int kMarkGenerationShift = 32;
 
-// Replaces a vote's position if no agent could write a mark since its transaction began.
-inline constexpr char kUnwatched[] = "unwatched";
+// Precedes a vote's position if no agent could write a mark since its transaction began.
+inline constexpr std::string_view kUnwatched = "unwatched";
 
 // The period in which one run of one server takes the resource's branches.
 struct Generation {

@@ -13,7 +13,10 @@ using history::Presence;
 void ProbeBranch(const ResourceHistory& history, uint64_t number, ServerCheck* check) {
   const RecentBranch& branch = history.Branch(number);
   check->probed.push_back(number);
-  check->query.probes.push_back({ToString(branch.gid), branch.evidence, branch.stamp.position});
+  const std::string& position = branch.stamp.position;
+  check->query.probes.push_back(
+      {ToString(branch.gid), branch.evidence,
+       position.substr(position.starts_with(kUnwatched) ? kUnwatched.size() : 0)});
 }
 
 Presence PresenceAt(const history::Report& report, size_t index) {
@@ -31,7 +34,7 @@ LoggedMark RowOf(const history::Report& report) {
 // Whether a server that has only restarted is presumed to have the branch.
 bool SurvivesRestart(const ResourceHistory& history, uint64_t number) {
   const RecentBranch& branch = history.Branch(number);
-  if (branch.stamp.position == kUnwatched) return false;
+  if (branch.stamp.position.starts_with(kUnwatched)) return false;
   return !history.IsLate(number) || PositionOf(branch.gid.gtrid) >= history.generation.unbroken;
 }
 

@@ -18,8 +18,8 @@ using link::Term;
 using link::Ticket;
 using link::Vote;
 
-// The outcomes that a client can receive. COMMITTED and ABORTED are never wrong and never change
-// (I8).
+// The outcomes that a client can receive. COMMITTED and ABORTED are never wrong and never change,
+// with the exceptions of I8.
 enum class Outcome { kCommitted = 1, kAborted = 2, kUnknown = 3, kExpired = 4 };
 
 // Why a transaction was aborted; the numbers are those of assent.v1.AbortCause.
@@ -49,8 +49,8 @@ struct AbortReason {
 };
 
 // Describes an app-held branch, which the application's own session runs and prepares
-// (docs/internals/protocols.md section 5). The core reads only the finisher. It passes the rest to
-// the agent, which therefore need not remember such a branch.
+// (docs/internals/protocols.md section 5). The core passes the session's description to the agent,
+// which therefore need not remember such a branch.
 struct AppHeld {
   std::string connection_id;  // The database's id of the session; may be empty.
   Finisher finisher = Finisher::kAgent;

@@ -6,10 +6,13 @@
 
 #include <filesystem>
 #include <fstream>
+#include <optional>
 #include <regex>
 #include <set>
 #include <string>
+#include <vector>
 
+#include "adapters/common/branch_statements.h"
 #include "adapters/make_resource_manager.h"
 #include "tests/support/paths.h"
 
@@ -56,6 +59,82 @@ TEST(KindsTest, LaterVotesOfASessionDontClaimTheNumbersOfItsFirst) {
   EXPECT_EQ(FindKind("postgresql")->later_evidence("xid=7 sys=1 db=2 tli=03 app=holds"),
             "xid={} sys=1 db=2 tli=3 app=holds")
       << "no standby has it yet";
+}
+
+TEST(KindsTest, LaterEvidenceOmitsTheLocalNameOfAPromotedBranch) {
+  const std::string name = "name=" + std::string(32, 'a') + " ";
+  EXPECT_EQ(FindKind("mariadb")->later_evidence(name + "id=a conn=5@9"), "id=a conn=5@9");
+  EXPECT_EQ(FindKind("mysql")->later_evidence(name + "uuid=u gtid=17 app=finishes"),
+            "uuid=u app=finishes");
+}
+
+TEST(KindsTest, PositionOfASessionBecomesThatOfItsStamp) {
+  const std::string uuid = "3e11fa47-71ca-11e1-9e33-c80aa9429562";
+  struct Case {
+    const char* kind;
+    std::string token;
+    std::string evidence;
+    std::optional<std::string> position;
+    std::string completed{};  // Empty: the evidence is unchanged.
+  };
+  const std::vector<Case> cases = {
+      {"postgresql", "1/A0", "xid=7 sys=1 db=2 tli=3 app=finishes", "3:4294967456"},
+      {"postgresql", "1/", "xid=7 sys=1 db=2 tli=3", std::nullopt},
+      {"postgresql", "1/A0 x", "xid=7 sys=1 db=2 tli=3", std::nullopt},
+      {"postgresql", "1/A0", "xid=7", std::nullopt},
+      {"mariadb", "gtid=0-4-19", "id=a gtid=0-4- conn=5@9 app=finishes", "0-4-19",
+       "id=a gtid=0-4-19 conn=5@9 app=finishes"},
+      {"mariadb", "gtid=0-4-19,1-4-2", "id=a conn=5@9", ""},
+      {"mariadb", "gtid=0-4-19 app=holds", "id=a conn=5@9", std::nullopt},
+      {"mariadb", "0-4-19", "id=a conn=5@9", std::nullopt},
+      {"mysql", "gtid=1a-2:1-5,\n" + uuid + ":1-9:12-17", "uuid=" + uuid + " app=finishes",
+       uuid + ":17", "uuid=" + uuid + " gtid=17 app=finishes"},
+      {"mysql", "gtid=", "uuid=" + uuid + " app=finishes", ""},
+      {"mysql", "gtid=0-4-19", "id=a", std::nullopt}};
+  for (const Case& one : cases) {
+    SCOPED_TRACE(one.token);
+    std::string evidence = one.evidence;
+    for (int call = 0; call < 2; ++call) {
+      EXPECT_EQ(FindKind(one.kind)->read_position(one.token, &evidence), one.position);
+      EXPECT_EQ(evidence, one.completed.empty() ? one.evidence : one.completed);
+    }
+  }
+}
+
+BranchTerms TermsOfSession(PositionUse use) {
+  return {.one_phase = true,
+          .mark = SessionMark{"m", "5", use != PositionUse::kNone, use},
+          .tells = true,
+          .agent = {"agent", "sys=1 db=2", "PostgreSQL 16.4", use == PositionUse::kRead}};
+}
+
+TEST(KindsTest, OnlyAVerifiedSessionReadsAPosition) {
+  for (const Kind& kind : Kinds()) {
+    for (const PositionUse use : {PositionUse::kNone, PositionUse::kLater, PositionUse::kRead}) {
+      EXPECT_EQ(StatementsFor(kind, kGid, TermsOfSession(use)).steps.position.empty(),
+                use != PositionUse::kRead);
+    }
+    BranchTerms promoted = TermsOfSession(PositionUse::kRead);
+    promoted.promotion = Promotion{std::string(32, 'a'), "bank"};
+    EXPECT_NE(StatementsFor(kind, kGid, promoted).steps.position, "");
+  }
+  EXPECT_EQ(StatementsFor(*FindKind("mysql"), kGid, TermsOfSession(PositionUse::kNone)).mark, "")
+      << "released clients take a marked XA branch for MariaDB's";
+}
+
+TEST(KindsTest, VerifiedSessionChecksItsRoleButNotItsDatabase) {
+  const auto check = [](PositionUse use) {
+    return StatementsFor(*FindKind("postgresql"), kGid, TermsOfSession(use)).prepare.front();
+  };
+  EXPECT_TRUE(check(PositionUse::kLater).find("current_database()") != std::string::npos);
+  EXPECT_TRUE(check(PositionUse::kRead).find("current_database()") == std::string::npos);
+  EXPECT_TRUE(check(PositionUse::kRead).find("current_user, 'SET')") != std::string::npos);
+}
+
+TEST(KindsTest, OnePhaseCheckStillRefusesASynchronousStandby) {
+  const BranchStatements statements =
+      StatementsFor(*FindKind("postgresql"), kGid, TermsOfSession(PositionUse::kRead));
+  EXPECT_TRUE(statements.one_phase_check.find("synchronous_standby_names") != std::string::npos);
 }
 
 TEST(KindsTest, AnUnknownOneIsRefusedWithThoseThatAreKnown) {

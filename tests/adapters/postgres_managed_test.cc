@@ -135,7 +135,7 @@ TEST_F(PostgresManaged, ASessionPreparesOnlyWhatTheAgentCanFinish) {
   const auto prepare = [&](const std::string& database) {
     const Kind& kind = *FindKind("postgresql");
     BranchStatements steps = kind.statements(NewGid());
-    kind.require_finishable(user, MakePostgres(Agent())->Identity().value(), &steps);
+    kind.require_finishable({user, MakePostgres(Agent())->Identity().value()}, &steps);
     return server_->Execute("BEGIN; SET LOCAL ROLE shop; " + steps.prepare.at(0) + "; " +
                                 steps.prepare.at(1) + "; " + steps.prepare.at(2),
                             database);

@@ -35,6 +35,16 @@ std::vector<SessionEnd> RunEach(SessionThreads& threads, const AppBranches& bran
   return RunAtOnce(threads, steps);
 }
 
+void ReadPositions(SessionThreads& threads, const AppBranches& branches) {
+  AppBranches reading;
+  for (const auto& branch : branches) {
+    if (!branch->PositionStep().statements.empty()) reading.push_back(branch);
+  }
+  const std::vector<SessionEnd> ends =
+      RunEach(threads, reading, [](const AppBranchImpl& branch) { return branch.PositionStep(); });
+  for (size_t i = 0; i < reading.size(); ++i) reading[i]->PositionEnded(ends[i]);
+}
+
 }  // namespace
 
 AppBranchImpl::~AppBranchImpl() {
@@ -79,6 +89,7 @@ void AppBranchImpl::Admit() {
 
 void AppBranchImpl::Seal() {
   if (auto error = watch_.Seal()) failure_ = Failed("Work", *error);
+  warnings_ = session_.warnings();
 }
 
 // ---- Its session votes for itself ---------------------------------------------------------------
@@ -104,12 +115,30 @@ SessionStep AppBranchImpl::PrepareStep() const {
   return step;
 }
 
+SessionStep AppBranchImpl::PositionStep() const {
+  const std::string& sql = identity_.statements.steps().position();
+  if (sql.empty() || state_ != State::kPrepared || !OwnTicket()) return {session_, {}};
+  return {session_, {sql}};
+}
+
+// A warning may mean that the wait for a synchronous standby was cancelled.
+void AppBranchImpl::PositionEnded(const SessionEnd& end) {
+  const std::optional<std::string> position = AfterMark(end.told);
+  if (end.status.ok() && !position) LoseMark();
+  if (position && session_.warnings() == warnings_) position_ = *position;
+}
+
+std::optional<std::string> AppBranchImpl::AfterMark(const std::string& value) const {
+  const std::string start = session_.vote().mark + " ";
+  // A session that has lost its mark returns an empty one.
+  if (session_.vote().mark.empty() || !value.starts_with(start)) return std::nullopt;
+  return value.substr(start.size());
+}
+
 std::optional<std::string> AppBranchImpl::Told() const {
   if (!identity_.statements.prepare_tells()) return std::string();
-  const std::string start = session_.vote().mark + " ";
-  // A session that has lost its mark tells an empty one.
-  if (session_.vote().mark.empty() || !told_.starts_with(start)) return std::nullopt;
-  return told_.substr(start.size());
+  std::optional<std::string> token = AfterMark(told_);
+  return token && !token->empty() ? token : std::nullopt;
 }
 
 void AppBranchImpl::Vouched(const std::string& later_evidence) {
@@ -119,6 +148,7 @@ void AppBranchImpl::Vouched(const std::string& later_evidence) {
 void AppBranchImpl::LoseMark() const { session_.vote() = {.lost = session_.vote().lost + 1}; }
 
 std::optional<v1::Ticket> AppBranchImpl::OwnVote() const {
+  if (!identity_.statements.steps().position().empty() && position_.empty()) return std::nullopt;
   return MayVoteItself(state_ == State::kPrepared) ? OwnTicket() : std::nullopt;
 }
 
@@ -164,6 +194,7 @@ std::optional<v1::Ticket> AppBranchImpl::OwnTicket() const {
   v1::Ticket ticket;
   ticket.set_gid(gid());
   ticket.set_evidence(std::move(evidence));
+  ticket.set_position(position_);
   return ticket;
 }
 
@@ -259,6 +290,8 @@ void AppBranchImpl::BeginEnded(const SessionEnd& end) {
   const size_t sent = end.status.ok() ? 0 : BeginStep().statements.size();
   watch_.NoteDemotion(end.status);
   if (!identity_.statements.mark().empty()) session_.vote().marked = end.status.ok();
+  // The mark is sent again, possibly to another server after a reconnect.
+  if (!end.status.ok()) session_.vote().evidence.clear();
   if (end.status.ok()) {
     if (auto error = watch_.Begun()) failure_ = Failed("Begin", *error);
   } else {
@@ -293,7 +326,9 @@ void AppBranchImpl::PrepareEnded(const SessionEnd& end) {
     state_ = State::kPrepared;
     told_ = end.told;
     if (!identity_.statements.mark().empty()) session_.vote().marked = true;
-    if (!Told()) LoseMark();
+    if (!Told()) session_.vote().evidence.clear();
+    if (!Told() && !AfterMark(told_)) LoseMark();
+    if (AfterMark(told_) && !session_.vote().evidence.empty()) session_.vote().lost = 0;
     return;
   }
   if (demoted()) {
@@ -366,6 +401,7 @@ std::optional<WorkFailure> PrepareAll(SessionThreads& threads, const AppBranches
   for (size_t i = 0; i < working.size(); ++i)
     working[i]->PrepareEnded(working[i]->PrepareUnmarked(ends[i]));
   std::optional<WorkFailure> failure = FirstFailure(working);
+  if (!failure) ReadPositions(threads, working);
   return MayCommit(failure.has_value()) ? std::nullopt : failure;
 }
 
@@ -428,6 +464,8 @@ void ToProto(const AppSession& session, Finisher finisher, v1::AppHeld* out) {
   if (mark.empty()) return;
   out->set_mark(mark.data(), mark.size());
   out->set_tells(session.tells());
+  out->set_positions(session.reads_positions());
+  out->set_evidence(session.vote().evidence);
 }
 
 }  // namespace assent::client::internal

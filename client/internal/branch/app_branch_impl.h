@@ -70,6 +70,8 @@ class AppBranchImpl {
 
   SessionStep BeginStep() const;
   SessionStep PrepareStep() const;
+  // Empty unless the session has prepared, and needs a position to vote for itself.
+  SessionStep PositionStep() const;
   SessionStep FinishStep(bool commit) const;
 
   // The error to report if the connection left the branch.
@@ -90,6 +92,7 @@ class AppBranchImpl {
   // If the session has only lost its mark, as in a pool's reset, prepares without it.
   SessionEnd PrepareUnmarked(const SessionEnd& refused) const;
   void PrepareEnded(const SessionEnd& end);
+  void PositionEnded(const SessionEnd& end);
   void FinishEnded(const SessionEnd& end);
   // The database no longer had the prepared branch when the session finished it.
   bool missing() const { return missing_; }
@@ -126,7 +129,9 @@ class AppBranchImpl {
   }
   WorkFailure Failed(const char* verb, database_errors::Phase phase, const Status& status) const;
   WorkFailure Failed(const char* verb, const WorkError& error) const;
-  // What goes into the evidence, if the session is the one that was marked.
+  // The rest of `value`, if it starts with the session's mark.
+  std::optional<std::string> AfterMark(const std::string& value) const;
+  // What goes into the evidence, if the session is the one that was marked and may vote.
   std::optional<std::string> Told() const;
   // The ticket with the evidence of this session, if that is known.
   std::optional<v1::Ticket> OwnTicket() const;
@@ -143,7 +148,9 @@ class AppBranchImpl {
   bool missing_ = false;
   bool may_be_prepared_ = false;  // PREPARE was sent, and the session has not finished the branch.
   bool finish_failed_ = false;
-  std::string told_;  // By the statements that prepared it.
+  std::string told_;       // By the statements that prepared it.
+  uint64_t warnings_ = 0;  // The session's count before PREPARE.
+  std::string position_;
   std::optional<WorkFailure> failure_;
 };
 

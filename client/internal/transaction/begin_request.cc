@@ -45,7 +45,7 @@ v1::BeginRequest ToProto(const BeginOptions& options) {
   return request;
 }
 
-// All that ToProto sends, but for the age of sessions.
+// All that ToProto sends, but for the age and the evidence of sessions.
 std::string BeginKind(const BeginOptions& options) {
   if (!options.client_key.empty() || options.isolation == TransactionIsolation::kSnapshot)
     return "";
@@ -73,6 +73,7 @@ std::string BeginKind(const BeginOptions& options) {
     add_number(planned.session->connection_id());
     add_number(planned.finisher.value_or(Finisher::kApp));
     add_number(planned.session->tells());
+    add_number(planned.session->reads_positions());
     add_text(MarkOf(*planned.session));
   }
   return kind;

@@ -234,8 +234,12 @@ void HistoryKeeper::Advance(const std::string& resource, Watched& watched) {
 void HistoryKeeper::Publish(const std::string& resource, Watched& watched) {
   const ResourceHistory* history = node_.table().state().histories.Find(resource);
   bool unchecked = history != nullptr && history->HasLate() && watched.watch.Serving() != nullptr;
-  if (watched.watch.Serving() != nullptr) {
+  if (const HistoryWatch::Observer* serving = watched.watch.Serving()) {
     watched.unwatched_from.reset();
+    const history::Report& report = serving->report;
+    if (report.problem.empty()) {
+      node_.agents().SetReplication(resource, {report.synchronous, report.session_positions});
+    }
   } else if (!watched.unwatched_from) {
     watched.unwatched_from = {node_.term(), node_.next_seq()};
   }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "adapters/common/kinds.h"
 #include "base/mutant.h"
 
 namespace assent::coordinator {
@@ -22,7 +23,30 @@ void VoteChecks::ReadStamps(std::vector<Ticket>& tickets) const {
   for (Ticket& ticket : tickets) {
     history::Stamp stamp = history::TakeStamp(&ticket.evidence);
     if (!stamp.run.empty() && node_.Has(LogFeature::kHistory)) ticket.stamp = std::move(stamp);
+    if (ticket.agent_incarnation == 0 && !ticket.position.empty()) ReadPosition(ticket);
   }
+}
+
+void VoteChecks::ReadPosition(Ticket& ticket) const {
+  const adapters::Kind* kind = adapters::FindKind(node_.KindOf(ticket.gid.bqual.resource));
+  std::optional<std::string> position;
+  if (kind != nullptr && !ticket.stamp.run.empty()) {
+    position = kind->read_position(ticket.position, &ticket.evidence);
+  }
+  if (!position) ticket.position.clear();
+  ticket.stamp.position = position.value_or("");
+}
+
+bool VoteChecks::LacksPosition(const Ticket& ticket) const {
+  const std::string& resource = ticket.gid.bqual.resource;
+  const AgentRegistry::Replication replication = node_.agents().ReplicationOf(resource);
+  if (!ticket.position.empty() && replication.session_positions) return false;
+  const adapters::Kind* kind = adapters::FindKind(node_.KindOf(resource));
+  if (kind != nullptr && kind->position_need == adapters::PositionNeed::kAlways) return true;
+  if (!replication.synchronous) return false;
+  if (kind != nullptr && kind->position_need == adapters::PositionNeed::kWithStandby) return true;
+  const HistoryWatch* watch = histories_.Find(resource);
+  return !ticket.stamp.run.empty() && watch != nullptr && watch->Serving() != nullptr;
 }
 
 void VoteChecks::Filter(std::vector<Ticket>& tickets) {
@@ -35,13 +59,9 @@ void VoteChecks::Filter(std::vector<Ticket>& tickets) {
         !(unstamped && HasOlderAgent(resource))) {
       continue;
     }
-    if (!ticket.read_only && !unstamped) {
-      const HistoryWatch* watch = histories_.Find(resource);
-      const HistoryWatch::Observer* server = watch == nullptr ? nullptr : watch->Serving();
-      const bool own = ticket.agent_incarnation == 0;
-      // Only an agent's vote has the position that proves a failover lossless.
-      if (own && server != nullptr && server->report.synchronous) continue;
-      if (histories_.IsUnwatched(ticket.gid)) ticket.stamp.position = kUnwatched;
+    if (!ticket.read_only && ticket.agent_incarnation == 0 && LacksPosition(ticket)) continue;
+    if (!ticket.read_only && !unstamped && histories_.IsUnwatched(ticket.gid)) {
+      ticket.stamp.position.insert(0, kUnwatched);
     }
     valid.push_back(std::move(ticket));
   }
@@ -57,7 +77,7 @@ void VoteChecks::Deliver(const AgentRegistry::Link& link, const VoteCast& vote) 
   const bool refused = link.StandingOf(vote.gid.bqual.resource) == Standing::kRefused;
   if (exempt || (IsCurrent(vote.gid, vote.stamp) && !refused)) {
     if (!received.stamp.run.empty() && histories_.IsUnwatched(vote.gid))
-      received.stamp.position = kUnwatched;
+      received.stamp.position.insert(0, kUnwatched);
     return live_.Deliver(vote.gid.gtrid, received);
   }
   held_.try_emplace(vote.gid, Held{.vote = std::move(received), .from = link.id});

@@ -18,7 +18,7 @@ class VoteChecks {
   VoteChecks(Node& node, LiveTransactions& live, HistoryKeeper& histories)
       : node_(node), live_(live), histories_(histories) {}
 
-  // Moves the stamps out of the evidence. Idempotent.
+  // Sets the stamps from the evidence and the positions. Idempotent.
   void ReadStamps(std::vector<Ticket>& tickets) const;
   // Removes the tickets whose branches an agent must vote for.
   void Filter(std::vector<Ticket>& tickets);
@@ -39,6 +39,9 @@ class VoteChecks {
   };
 
   bool IsCurrent(const Gid& gid, const history::Stamp& stamp) const;
+  // Both are for a session's own vote.
+  void ReadPosition(Ticket& ticket) const;
+  bool LacksPosition(const Ticket& ticket) const;
   bool HasOlderAgent(const std::string& resource);
   // Returns whether the vote was delivered.
   bool Settle(Held& held, std::map<std::pair<LinkId, std::string>, history::Query>& queries);

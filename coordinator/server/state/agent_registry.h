@@ -46,6 +46,12 @@ class AgentRegistry {
     void Hear(const link::ResourceTrouble& trouble);
   };
 
+  // As in history::Report.
+  struct Replication {
+    bool synchronous = false;
+    bool session_positions = false;
+  };
+
   explicit AgentRegistry(const Limits& limits) : limits_(limits) {}
 
   // Takes the agent in, replacing an older link of it; or says why not:
@@ -82,6 +88,14 @@ class AgentRegistry {
   const ServedResource* Known(const std::string& resource) const;
   // As described by the agent that Serving() picks, or else as Known().
   const ServedResource* AsServed(const std::string& resource) const;
+  // From the last check of the generation's server. It outlives the agent's link.
+  Replication ReplicationOf(const std::string& resource) const {
+    const auto found = replication_.find(resource);
+    return found == replication_.end() ? Replication{} : found->second;
+  }
+  void SetReplication(const std::string& resource, Replication replication) {
+    replication_[resource] = replication;
+  }
   uint32_t AgentsOf(const std::string& resource) const;
   // The agents that have served it since the start, connected or not; at most agents_max.
   std::set<std::string> EverServing(const std::string& resource) const;
@@ -122,6 +136,7 @@ class AgentRegistry {
   std::unordered_map<std::string, std::vector<LinkId>> by_resource_;
   std::unordered_map<std::string, std::vector<LinkId>> announcing_;
   std::map<std::string, ServedResource> known_;
+  std::map<std::string, Replication> replication_;
   ResourceCatalog unrecorded_;
   std::map<std::string, std::set<std::string>> ever_serving_;
   std::map<std::string, std::string> served_by_;  // The last agent of each known resource.

@@ -109,12 +109,15 @@ void FillBranch(const BegunBranch& from, adapters::BranchTerms terms, v1::Regist
   if (kind == nullptr) return;
   const SessionMark& mark = from.mark;
   if (!mark.text.empty() && !mark.connection_id.empty()) {
-    terms.mark = {mark.text, mark.connection_id};
+    using adapters::PositionUse;
+    terms.mark = {mark.text, mark.connection_id, mark.positions};
+    if (mark.positions && from.session_positions) {
+      terms.mark->use = from.verified ? PositionUse::kRead : PositionUse::kLater;
+    }
   }
   terms.tells = mark.tells;
   terms.plans = mark.plans;
-  terms.agent_user = from.served.user;
-  terms.identity = from.served.identity;
+  terms.agent = {from.served.user, from.served.identity, from.served.server, from.verified};
   if (from.local_name) terms.promotion = {*from.local_name, from.served.names_database};
   link::Fill(adapters::StatementsFor(*kind, *from.gid, terms), to->mutable_statements());
 }
@@ -206,8 +209,13 @@ Result<BranchAsked> ReadBranch(const v1::BranchRequest& one) {
                            mark.substr(0, kMarkBytesMax) + "' must be at most " +
                            std::to_string(kMarkBytesMax) + " letters, digits and '-'");
   }
-  asked.mark = {mark, one.app_held().connection_id(), one.app_held().tells(),
-                one.app_held().plans()};
+  std::string evidence = mark.empty() ? "" : one.app_held().evidence();
+  asked.mark = {.text = mark,
+                .connection_id = one.app_held().connection_id(),
+                .tells = one.app_held().tells(),
+                .plans = one.app_held().plans(),
+                .positions = one.app_held().positions(),
+                .run = history::TakeStamp(&evidence).run};
   return asked;
 }
 
@@ -262,6 +270,9 @@ Result<std::vector<Ticket>> ReadTickets(
                     .agent_incarnation = one.agent_incarnation(),
                     .evidence = one.evidence(),
                     .read_only = one.read_only()});
+    // The agent votes for a server with a longer GTID set.
+    constexpr size_t kPositionBytesMax = 16'384;
+    if (one.position().size() <= kPositionBytesMax) read.back().position = one.position();
   }
   return read;
 }

@@ -41,6 +41,10 @@ BegunBranch Describe(const Node& node, const BranchAsked& asked) {
     branch.served = *served;
     if (asked.app_held->promoted) branch.local_name = asked.app_held->local_name;
   }
+  const ResourceHistory* history = node.table().state().histories.Find(asked.resource);
+  branch.verified =
+      history != nullptr && !asked.mark.run.empty() && asked.mark.run == history->generation.run;
+  branch.session_positions = node.agents().ReplicationOf(asked.resource).session_positions;
   return branch;
 }
 

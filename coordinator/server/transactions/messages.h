@@ -23,6 +23,8 @@ struct SessionMark {
   std::string connection_id{};
   bool tells = false;
   bool plans = false;
+  bool positions = false;
+  std::string run{};  // Of the evidence that the session has presented.
 };
 
 struct BranchAsked {
@@ -40,6 +42,8 @@ struct BegunBranch {
   SessionMark mark{};
   link::ServedResource served{};  // App-held: as described by the agent that has to finish it.
   std::optional<std::string> local_name{};  // Set, but possibly empty, if it is promoted.
+  bool verified = false;                    // The session's evidence is of the current generation.
+  bool session_positions = false;           // As in history::Report.
 };
 struct BeginAnswer {
   Gtrid gtrid;

@@ -374,8 +374,7 @@ void Openings::Enlisted(const Gid& gid, Opening& opening, Duration remaining) {
   const Resource& resource = *opening.resource;
   adapters::BranchTerms terms{.remaining = remaining, .serializable = opening.start.ordered};
   if (resource.report().has_value()) {
-    terms.agent_user = resource.options().user;
-    terms.identity = resource.report()->identity;
+    terms.agent = {.user = resource.options().user, .identity = resource.report()->identity};
   }
   if (enlisting.app_held.promoted) {
     terms.promotion = {enlisting.app_held.local_name, resource.options().database};

@@ -12,7 +12,7 @@ import uuid
 from contextlib import ExitStack, closing
 from http.client import HTTPConnection, HTTPSConnection
 from pathlib import Path
-from typing import Any, Dict, List, NamedTuple, Optional, Set
+from typing import Any, Dict, List, NamedTuple, Optional, Set, Tuple
 from urllib.parse import urlsplit
 
 import cluster
@@ -47,6 +47,8 @@ class Agent(NamedTuple):
 class Deployment:
     """advertised: the nodes advertise ports of this process, which are "refused" or "silent"."""
 
+    uses_shared_databases = True
+
     def __init__(self, nodes: int = 1, advertised: Optional[str] = None, **settings: Any) -> None:
         self._cleanup = ExitStack()
         atexit.register(self._cleanup.close)
@@ -65,7 +67,8 @@ class Deployment:
         self.spares: Dict[str, Agent] = {}
         self._groups = settings.get("groups", 1)
         self.start_agent()
-        _serving.add(self)
+        if self.uses_shared_databases:
+            _serving.add(self)
 
     def start_agent(self) -> None:
         """On a new port."""
@@ -73,6 +76,9 @@ class Deployment:
         self._agent_process = self._start("assent-agent", "agent", self._agent_config())
         cluster.wait_until("every node knows both resources", lambda: all(
             count == 2 * self._groups for count in self.metric("assent_resource_agents")))
+
+    def agent_pid(self) -> int:
+        return self._agent_process.pid
 
     def stop_agent(self) -> None:
         self._agent_process.kill()
@@ -99,16 +105,20 @@ class Deployment:
     def _agent_config(self) -> str:
         return self._config_for("agent", self.agent)
 
-    def _config_for(self, name: str, address: str, **override: int) -> str:
+    def databases(self) -> Tuple[Dict[str, Any], Dict[str, Any]]:
+        """The agent's logins to both resources."""
         url = urlsplit(cluster.shared().postgresql)
+        return ({"host": url.hostname, "port": url.port, "user": url.username,
+                 "database": url.path[1:]}, {"identity": "conformance", **cluster.shared().mariadb})
+
+    def _config_for(self, name: str, address: str, **override: int) -> str:
+        postgresql, mariadb = self.databases()
         return "[[resource]]\n".join((
             _toml({"agent_id": name, "listen": address, "http_listen": "",
                    "coordinators": self.coordinators, "lock_timeout_ms": LONG_MS,
                    "finish_grace_ms": 15_000}),
-            _toml({"name": "bank_pg", "kind": "postgresql", "host": url.hostname, "port": url.port,
-                   "user": url.username, "database": url.path[1:], **override}),
-            _toml({"name": "bank_my", "kind": "mysql", "identity": "conformance",
-                   **cluster.shared().mariadb, **override})))
+            _toml({"name": "bank_pg", "kind": "postgresql", **postgresql, **override}),
+            _toml({"name": "bank_my", "kind": "mysql", **mariadb, **override})))
 
     def assentctl(self, *arguments: str) -> None:
         subprocess.check_output([f"{os.environ['ASSENT_BIN']}/assentctl", *arguments,

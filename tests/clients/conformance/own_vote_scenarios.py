@@ -1,0 +1,128 @@
+"""Sessions that vote for themselves where commits wait for a replica, and on MySQL."""
+import os
+import uuid
+from functools import partial
+from typing import Any, Callable, List
+
+from cluster import wait_until
+from deployments import LONG_MS
+from driver_process import Driver
+from replicated_servers import ReplicatedDeployment, frozen, replicated
+from scenario import BOTH, MY, PG, POOLER, Scenario
+
+
+class _Replicated(Scenario):
+    servers: ReplicatedDeployment
+
+    def start(self, kind: str) -> None:
+        if POOLER:
+            self.skipTest("these databases have no pooler")
+        if kind == "mysql" and not os.getenv("ASSENT_MYSQL"):
+            self.skipTest("MySQL can't be fetched")
+        self.servers = replicated(kind)
+
+    def application(self, **options: Any) -> Driver:
+        return self.driver(self.servers, **self.servers.connect_options(), **options)
+
+    def put(self, app: Driver, row: str, resource: str) -> None:
+        app.call("query", resource=resource, sql=f"INSERT INTO entries VALUES ('{row}')")
+
+    def commit(self, app: Driver, own: List[str], **options: Any) -> str:
+        row = uuid.uuid4().hex
+        app.begin(own, **options)
+        for resource in own:
+            self.put(app, row, resource)
+        app.finish()
+        return row
+
+    def verify(self, transaction: Callable[[], str]) -> None:
+        """The first transaction may precede the server's check, and the third may have been begun
+        with the second one's commit."""
+        for _ in range(3):
+            transaction()
+
+    def stored(self, row: str) -> List[bool]:
+        return [bool(server.run(f"SELECT 1 FROM entries WHERE id = '{row}'"))
+                for server in (self.servers.primary, self.servers.second)]
+
+
+class OwnVotes(_Replicated):
+    variants = ("mariadb", "mysql")
+
+    def setUp(self) -> None:
+        super().setUp()
+        self.start(self.variant)
+
+    def assert_needs_no_agent(self, transaction: Callable[[], str], stored: List[bool]) -> None:
+        self.verify(transaction)
+        with frozen(self.servers.agent_pid()):
+            self.assertEqual(self.stored(transaction()), stored)
+
+    def test_second_database_needs_no_agent(self) -> None:
+        app = self.application()
+        self.assert_needs_no_agent(lambda: self.commit(app, [MY]), [False, True])
+
+    def test_promoted_transaction_needs_no_agent(self) -> None:
+        self.needs("warnings")
+        app = self.application()
+        for own in ([PG, MY], [MY, PG]):
+            self.assert_needs_no_agent(partial(self.commit, app, own, local_first=True),
+                                       [True, True])
+
+    def test_join_needs_no_agent(self) -> None:
+        self.needs("warnings")
+        caller = self.application()
+        service = self.application(lend={"size": 1, "held_max": 64, "hold_ms": LONG_MS})
+        sessions = []
+
+        def call() -> str:
+            row = uuid.uuid4().hex
+            caller.begin([PG])
+            self.put(caller, row, PG)
+            service.join(caller, [MY])
+            self.put(service, row, MY)
+            sessions.append(service.call("query", resource=MY, sql="SELECT CONNECTION_ID()"))
+            service.finish()
+            caller.finish()
+            return row
+
+        def session_is_kept() -> bool:
+            """A client that can't observe its pool releases a session after 50 ms."""
+            self.verify(call)
+            return len(set(sessions[-3:])) == 1 and bool(self.servers.second.run(
+                f"SELECT 1 FROM information_schema.processlist WHERE id = {sessions[-1]}"))
+
+        wait_until("the service has kept its session", session_is_kept)
+        with frozen(self.servers.agent_pid()):
+            self.assertEqual(self.stored(call()), [True, True])
+
+
+class OwnVotesWithoutStandby(_Replicated):
+    """PREPARE succeeds, although the standby does not have the branch."""
+
+    variants = ("cancelled", "cancelled silently", "not waiting")
+
+    def waits_for_standby(self, sql: str) -> List[Any]:
+        return wait_until(f"{sql} waits for the standby", lambda: self.servers.primary.run(
+            "SELECT pid FROM pg_stat_activity "
+            f"WHERE wait_event = 'SyncRep' AND query LIKE '%{sql}%'"))
+
+    def test_agent_waits_for_the_standby(self) -> None:
+        self.start("mariadb")
+        app, row = self.application(), uuid.uuid4().hex
+        self.verify(lambda: self.commit(app, list(BOTH)))
+        app.begin(BOTH)
+        for resource in BOTH:
+            self.put(app, row, resource)
+        if setting := {"cancelled silently": "client_min_messages = error",
+                       "not waiting": "synchronous_commit = local"}.get(self.variant):
+            app.call("query", resource=PG, sql=f"SET LOCAL {setting}")
+        with frozen(self.servers.standby.value("SELECT pid FROM pg_stat_wal_receiver")):
+            app.send("return", value="")
+            if self.variant != "not waiting":
+                (pid,), = self.waits_for_standby("PREPARE TRANSACTION")
+                self.servers.primary.run(f"SELECT pg_cancel_backend({pid})")
+            self.waits_for_standby("pg_logical_emit_message")
+            self.assertEqual(self.stored(row), [False, False])
+        self.assertIn("value", app.receive())
+        self.assertEqual(self.stored(row), [True, True])
