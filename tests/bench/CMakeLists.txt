@@ -10,7 +10,7 @@ target_link_libraries(assent_bench_histogram PRIVATE assent::warnings)
 
 add_library(assent_bench_lib STATIC
   agent_held_worker.cc isolation_workers.cc app_held_worker.cc one_writer.cc runner.cc counts.cc crew.cc distance.cc house.cc onlookers.cc plot.cc processor_time.cc
-  bare_log.cc bare_loop.cc bare_wire.cc checked_worker.cc raw_worker.cc recovery.cc relay.cc relayed_worker.cc report.cc sessions.cc transfer.cc worker.cc)
+  bare_log.cc bare_loop.cc bare_wire.cc checked_worker.cc raw_worker.cc recovery.cc relay.cc report.cc ledger_session.cc service_workers.cc sessions.cc transfer.cc worker.cc)
 target_include_directories(assent_bench_lib PUBLIC ${PROJECT_SOURCE_DIR})
 target_link_libraries(assent_bench_lib
   PUBLIC assent_bench_histogram assent::client assent::test_support
@@ -20,6 +20,10 @@ add_executable(assent_bench bench_main.cc)
 set_target_properties(assent_bench PROPERTIES OUTPUT_NAME assent-bench)
 target_link_libraries(assent_bench PRIVATE assent_bench_lib assent::options assent::warnings)
 add_dependencies(assent_bench assentd assent_agent assentctl)
+
+add_executable(assent_distance distance_main.cc distance.cc relay.cc)
+set_target_properties(assent_distance PROPERTIES OUTPUT_NAME assent-distance)
+target_link_libraries(assent_distance PRIVATE assent::test_support assent::warnings)
 
 # What calls and links cost, without databases.
 add_library(assent_test_wire_agent STATIC wire_agent.cc)

@@ -1,5 +1,5 @@
 // A transfer through libassent: the agents hold the sessions. Begin registers both branches. In
-// mode agent-held each is prepared with its last statement; in the others, at Commit.
+// mode agent-held each is prepared with its last statement; in three-phase, at Commit.
 #include <memory>
 #include <utility>
 #include <vector>
@@ -67,11 +67,6 @@ class AgentHeldWorker final : public Worker {
 Result<std::unique_ptr<Worker>> MakeAgentHeld(const House& house, int64_t account) {
   return std::unique_ptr<Worker>(std::make_unique<AgentHeldWorker>(
       house, account, client::Protocol::kTwoPhase, /*early=*/true));
-}
-
-Result<std::unique_ptr<Worker>> MakeAgentLate(const House& house, int64_t account) {
-  return std::unique_ptr<Worker>(
-      std::make_unique<AgentHeldWorker>(house, account, client::Protocol::kTwoPhase));
 }
 
 Result<std::unique_ptr<Worker>> MakeThreePhase(const House& house, int64_t account) {

@@ -79,7 +79,7 @@ class AppHeldWorker final : public Worker {
 }  // namespace
 
 Result<std::unique_ptr<Worker>> MakeAppHeld(const House& house, int64_t account) {
-  auto sessions = Sessions::Open(house, Steps::kOverlapped);
+  auto sessions = Sessions::Open(house);
   if (!sessions.ok()) return sessions.status();
   return std::unique_ptr<Worker>(
       std::make_unique<AppHeldWorker>(house, *std::move(sessions), account));

@@ -3,7 +3,6 @@
 
 #include <algorithm>
 #include <chrono>
-#include <cmath>
 #include <csignal>
 #include <cstdio>
 #include <cstdlib>
@@ -32,7 +31,8 @@ struct Arguments {
   int rounds = 3;
   int coordinators = 1;
   int branches = 2;
-  bool witness = false;
+  bool mysql = false;
+  int warmup = 0;
   std::string delay_ms = "0";
   std::string ack = "applied";
   std::string against;
@@ -66,19 +66,12 @@ bool Write(const std::string& name, const std::string& text) {
   return static_cast<bool>(file);
 }
 
-// Of text like "0.5". Nothing: it is no such number, or is out of all reason.
-std::optional<std::chrono::microseconds> ParseDelay(const std::string& ms) {
-  char* end = nullptr;
-  const double value = std::strtod(ms.c_str(), &end);
-  if (ms.empty() || *end != '\0' || !(value >= 0 && value <= 1000)) return std::nullopt;
-  return std::chrono::microseconds(std::lround(value * 1000));
-}
-
 int Transfer(const Arguments& arguments) {
   TransferOptions options;
+  if (arguments.mysql && arguments.modes.empty()) return Fail("--mysql needs --mode");
   for (const Mode& mode : Modes()) {
-    // What is fetched from elsewhere is measured only for those who ask for it.
-    if (arguments.modes.empty() && !mode.external) options.modes.push_back(mode);
+    if (!arguments.modes.empty() || mode.external) continue;
+    if (!mode.services || arguments.branches == 2) options.modes.push_back(mode);
   }
   for (const std::string& name : arguments.modes) {
     auto mode = FindMode(name);
@@ -88,13 +81,13 @@ int Transfer(const Arguments& arguments) {
     }
     options.modes.push_back(*std::move(mode));
   }
-  if (options.modes.empty()) return Fail("no mode is left to measure");
   options.concurrencies = arguments.concurrencies;
   options.length = std::chrono::seconds(arguments.seconds);
   options.against = arguments.against;
   options.rounds = arguments.rounds;
   options.house.coordinators = arguments.coordinators;
-  options.house.witness = arguments.witness;
+  options.house.mysql = arguments.mysql;
+  options.runner_warmup = std::chrono::seconds(arguments.warmup);
   options.house.branches = arguments.branches;
   if (arguments.ack == "decided") options.house.ack = client::Acknowledgement::kDecided;
 
@@ -197,15 +190,19 @@ int main(int argc, char** argv) {
   OptionSet& transfer = set.AddCommand(
       "transfer", "One UPDATE and one INSERT in PostgreSQL and in MariaDB, committed atomically");
   transfer.Add("mode", &arguments.modes,
-               "raw-seq, raw-overlapped, raw-logged, raw-checked, raw-relayed, app-held, "
+               "raw-overlapped, raw-logged, raw-checked, app-held, "
                "agent-held, three-phase, and the others of docs/reference/benchmarks.md. The "
                "suffix \"-watched\" adds a metrics scrape per second and an open console. Modes "
-               "run alternately. Default: all that need no Java");
+               "run alternately. Default: those written in C++");
   transfer.Add("concurrency", &arguments.concurrencies, "Number of concurrent clients")
       .Between(1, 60);
   transfer.Add("seconds", &arguments.seconds, "Duration of one measurement").Between(1, 3600);
   transfer.Add("rounds", &arguments.rounds, "Rounds; the median is reported").Between(1, 100);
-  transfer.Add("witness", &arguments.witness, "Use a witness table");
+  transfer.Add("mysql", &arguments.mysql, "Use MySQL 9 in place of MariaDB");
+  transfer
+      .Add("warmup", &arguments.warmup,
+           "Seconds for which a mode of another language runs first. Default: 50 for Java, else 3")
+      .Between(0, 3600);
   transfer.Add("coordinators", &arguments.coordinators, "Number of coordinator nodes")
       .Between(1, 5);
   transfer

@@ -105,9 +105,10 @@ class CheckedWorker final : public Worker {
 }  // namespace
 
 Result<std::unique_ptr<Worker>> MakeRawChecked(const House& house, int64_t account) {
+  if (house.second_kind != "mariadb") return InvalidArgument("this mode does not support --mysql");
   auto log = house.bare_log->Connect();
   if (!log.ok()) return log.status();
-  auto sessions = Sessions::Open(house, Steps::kOverlapped);
+  auto sessions = Sessions::Open(house);
   if (!sessions.ok()) return sessions.status();
   auto worker = std::make_unique<CheckedWorker>(*std::move(sessions), account, *std::move(log));
   if (Status marked = worker->MarkSessions(); !marked.ok()) return marked;

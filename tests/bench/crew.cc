@@ -8,6 +8,7 @@
 
 #include "tests/bench/isolation_workers.h"
 #include "tests/bench/runner.h"
+#include "tests/bench/service_workers.h"
 
 namespace assent::bench {
 namespace {
@@ -74,7 +75,7 @@ class Threads final : public Crew {
   std::vector<Hand> hands_;
 };
 
-MakeCrew ThreadsOf(MakeWorker make) {
+MakeCrew ThreadsOf(const MakeWorker& make) {
   return [make](const House& house, int workers) -> Result<std::unique_ptr<Crew>> {
     std::vector<Hand> hands(static_cast<size_t>(workers));
     for (size_t i = 0; i < hands.size(); ++i) {
@@ -88,11 +89,11 @@ MakeCrew ThreadsOf(MakeWorker make) {
   };
 }
 
-Mode Compared(std::string name, MakeWorker make, std::vector<std::string> baselines) {
+Mode Compared(std::string name, const MakeWorker& make, std::vector<std::string> baselines) {
   return {.name = std::move(name), .make = ThreadsOf(make), .baselines = std::move(baselines)};
 }
 
-Mode OneWriter(std::string name, MakeWorker make, std::vector<std::string> baselines) {
+Mode OneWriter(std::string name, const MakeWorker& make, std::vector<std::string> baselines) {
   Mode mode = Compared(std::move(name), make, std::move(baselines));
   mode.one_writer = true;
   return mode;
@@ -103,53 +104,64 @@ Mode External(const std::string& name, std::vector<std::string> baselines = {}) 
       .name = name, .make = RunnerCrews(name), .baselines = std::move(baselines), .external = true};
 }
 
-Mode ExternalOneWriter(const std::string& name, std::vector<std::string> baselines = {}) {
-  Mode mode = External(name, std::move(baselines));
-  mode.one_writer = true;
-  return mode;
+// FAMILY-assent, in one service, and the same writes with a called service on each database.
+void AddServiceModes(const std::string& family, std::vector<std::string> peers,
+                     std::vector<Mode>* to) {
+  const std::string one_service = family + "-assent";
+  const auto add = [&](const std::string& name, std::optional<Side> called,
+                       std::vector<std::string> baselines) {
+    const auto make = family == "raw" ? MakeRawServices : MakeServices;
+    const auto worker = [=](const House& house, int64_t account) {
+      return make(house, account, called);
+    };
+    to->push_back(family == "raw" || family == "cpp" ? Compared(name, worker, std::move(baselines))
+                                                     : External(name, std::move(baselines)));
+    to->back().services = true;
+  };
+  add(one_service, std::nullopt, std::move(peers));
+  add(family + "-join-mariadb", Side::kMariadb, {one_service});
+  add(family + "-join-postgresql", Side::kPostgres, {one_service});
 }
 
-}  // namespace
-
-const std::vector<Mode>& Modes() {
-  static const std::vector<Mode> modes = {
+std::vector<Mode> MakeModes() {
+  std::vector<Mode> modes = {
       {kReferenceMode, ThreadsOf(MakeRawOverlapped)},
-      {"raw-seq", ThreadsOf(MakeRawSeq)},
       {"raw-logged", ThreadsOf(MakeRawLogged)},
       {"raw-checked", ThreadsOf(MakeRawChecked)},
-      {"raw-relayed", ThreadsOf(MakeRawRelayed)},
-      Compared("app-held", MakeAppHeld,
-               {"raw-checked", "raw-guarded", kBitronix, kBitronixOverlapped}),
-      Compared("agent-held", MakeAgentHeld, {"raw-relayed", kBitronix, kBitronixOverlapped}),
+      Compared("raw-guarded", MakeRawGuarded, {"raw-checked"}),
+      Compared("app-held", MakeAppHeld, {"raw-checked", "raw-guarded"}),
+      {"agent-held", ThreadsOf(MakeAgentHeld)},
       {"three-phase", ThreadsOf(MakeThreePhase)},
-      External(kBitronix),
-      External(kBitronixOverlapped),
-      Compared("raw-guarded", MakeRawGuarded, {"raw-checked", kBitronix, kBitronixOverlapped}),
-      {"agent-late", ThreadsOf(MakeAgentLate)},
       OneWriter("raw-local", MakeRawLocal, {}),
-      OneWriter("raw-one-phase", MakeRawOnePhase, {"raw-local", "one-writer"}),
       OneWriter("one-writer", MakeOneWriter, {"raw-local"}),
-      OneWriter("one-phase", MakeOnePhase, {"raw-local", "raw-one-phase", "one-writer"}),
+      OneWriter("one-phase", MakeOnePhase, {"raw-local", "one-writer"}),
       {"local-serializable", ThreadsOf(MakeLocallySerializable)},
       Compared("serializable", MakeSerializable, {"local-serializable"}),
       {"hot-for-update", ThreadsOf(MakeHotForUpdate)},
       Compared("hot-serializable", MakeHotSerializable, {"hot-for-update"}),
       Compared("snapshots", MakeBesideSnapshots, {"agent-held"}),
       Compared("app-snapshots", MakeAppHeldBesideSnapshots, {"app-held"}),
-      External("java-jta", {kBitronix, kBitronixOverlapped}),
-      ExternalOneWriter("bitronix-one"),
-      ExternalOneWriter("java-one", {"bitronix-one"}),
-      External("python-xa"),
-      External("python-bare", {"python-xa"}),
-      External("python-own", {"python-xa", "python-bare"}),
-      External("python-execute"),
-      External("python-batch", {"python-execute"}),
-      External("node-xa"),
-      External("node-bare", {"node-xa"}),
-      External("node-own", {"node-xa", "node-bare"}),
-      External("node-execute"),
-      External("node-batch", {"node-execute"}),
+      External("java-narayana"),
+      External("java-atomikos"),
+      External("java-seata"),
+      External("java-xa", {"java-narayana", "java-atomikos", "java-seata"}),
   };
+  for (const std::string script : {"python", "node"}) {
+    modes.push_back(External(script + "-xa"));
+    modes.push_back(External(script + "-own", {script + "-xa"}));
+    modes.push_back(External(script + "-execute"));
+    modes.push_back(External(script + "-batch", {script + "-execute"}));
+  }
+  for (const char* family : {"raw", "cpp", "python", "node", "go"})
+    AddServiceModes(family, {}, &modes);
+  AddServiceModes("java", {"java-xa", "java-narayana", "java-atomikos", "java-seata"}, &modes);
+  return modes;
+}
+
+}  // namespace
+
+const std::vector<Mode>& Modes() {
+  static const std::vector<Mode> modes = MakeModes();
   return modes;
 }
 

@@ -59,6 +59,7 @@ struct Mode {
   std::vector<std::string> baselines{};  // Modes that it is compared with, besides the reference.
   bool external = false;                 // It needs a Runner, and is measured only on request.
   bool one_writer = false;               // Only the first database of PostgreSQL changes.
+  bool services = false;                 // It supports only two databases.
 };
 
 const std::vector<Mode>& Modes();

@@ -14,6 +14,8 @@
 
 #include <array>
 #include <cerrno>
+#include <cmath>
+#include <cstdlib>
 #include <cstring>
 #include <filesystem>
 #include <string>
@@ -134,6 +136,13 @@ Result<std::unique_ptr<Distance>> Distance::Put(std::chrono::nanoseconds delay) 
 Distance::~Distance() {
   kill(relay_, SIGKILL);
   waitpid(relay_, nullptr, 0);
+}
+
+std::optional<std::chrono::microseconds> ParseDelay(const std::string& ms) {
+  char* end = nullptr;
+  const double value = std::strtod(ms.c_str(), &end);
+  if (ms.empty() || *end != '\0' || !(value >= 0 && value <= 1000)) return std::nullopt;
+  return std::chrono::microseconds(std::lround(value * 1000));
 }
 
 Result<std::chrono::microseconds> MeasureRoundTrip() {

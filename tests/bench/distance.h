@@ -5,6 +5,8 @@
 
 #include <chrono>
 #include <memory>
+#include <optional>
+#include <string>
 
 #include "base/status.h"
 
@@ -29,6 +31,9 @@ class Distance {
   explicit Distance(pid_t relay) : relay_(relay) {}
   const pid_t relay_;
 };
+
+// Of text like "0.5". Returns nothing unless it is 0 to 1000 milliseconds.
+std::optional<std::chrono::microseconds> ParseDelay(const std::string& ms);
 
 // How long a short message takes to a thread that answers at once, and its answer back: the median
 // of 50.

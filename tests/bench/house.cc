@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "tests/support/mysql_server.h"
+
 namespace assent::bench {
 namespace {
 
@@ -49,7 +51,13 @@ Result<House> StartHouse(const HouseOptions& options) {
   with.bin_dir = options.bin_dir;
   with.three_phase = true;
   with.http_calls = true;
-  if (options.witness) with.mariadb_settings["witness"] = "true";
+  if (options.mysql) {
+    with.in_place_of_mariadb = []() -> Result<std::unique_ptr<test_support::Mysqld>> {
+      auto server = test_support::MysqlServer::Create();
+      if (!server.ok()) return server.status();
+      return std::unique_ptr<test_support::Mysqld>(*std::move(server));
+    };
+  }
   with.postgres.max_prepared_transactions =
       std::max(with.postgres.max_prepared_transactions, options.in_doubt_max);
   if (options.finish_sessions > 0) {
@@ -66,6 +74,8 @@ Result<House> StartHouse(const HouseOptions& options) {
   coordinators.endpoints = parts.endpoints();
   auto client = client::Client::Connect(coordinators);
   if (!client.ok()) return client.status();
+  auto service_client = client::Client::Connect(coordinators);
+  if (!service_client.ok()) return service_client.status();
   auto in_mariadb =
       Reach(parts.mariadb_agent(),
             parts.mariadb().ConnectOptions(Deployment::kCluster, Deployment::kMariadbResource));
@@ -97,10 +107,20 @@ Result<House> StartHouse(const HouseOptions& options) {
                .more_agents = std::move(more_agents),
                .bare_log = *std::move(bare_log),
                .client = *std::move(client),
+               .service_client = *std::move(service_client),
                .in_postgres = std::move(in_postgres),
                .in_mariadb = *std::move(in_mariadb),
+               .second_kind = options.mysql ? "mysql" : "mariadb",
                .ack = options.ack,
                .runners = {}};
+}
+
+Result<int64_t> CountConnections(const House& house) {
+  auto postgres = house.deployment->postgres().Query("SELECT sum(sessions) FROM pg_stat_database");
+  if (!postgres.ok()) return postgres.status();
+  auto mariadb = house.deployment->mariadb().Query("SHOW GLOBAL STATUS LIKE 'Connections'");
+  if (!mariadb.ok()) return mariadb.status();
+  return std::stoll(postgres->at(0).at(0)) + std::stoll(mariadb->at(0).at(1));
 }
 
 Status InAll(const House& house, const std::string& sql) {

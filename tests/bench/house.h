@@ -26,7 +26,7 @@ struct HouseOptions {
   int finish_sessions = 0;  // Of each agent; 0: its default.
   std::chrono::milliseconds finish_grace{0};  // Of the coordinators; 0: their default.
   std::string bin_dir;                        // Of assentd and assent-agent; empty: this build's.
-  bool witness = false;                       // On MariaDB.
+  bool mysql = false;                         // In place of MariaDB.
 };
 
 // A database that every transfer changes, in a branch of its own.
@@ -44,13 +44,19 @@ struct House {
 
   std::unique_ptr<BareLog> bare_log;
   client::Client client;
+  client::Client service_client;    // Of called services.
   std::vector<Ledger> in_postgres;  // On one server.
   Ledger in_mariadb;
+  std::string second_kind;  // Of in_mariadb.
   client::Acknowledgement ack = client::Acknowledgement::kApplied;
   std::map<std::string, const Runner*> runners;  // By mode.
 };
 
 Result<House> StartHouse(const HouseOptions& options);
+
+// Connections that both servers have accepted, including kCountingConnections for this call.
+Result<int64_t> CountConnections(const House& house);
+inline constexpr int64_t kCountingConnections = 2;
 
 // Runs it in every database.
 Status InAll(const House& house, const std::string& sql);

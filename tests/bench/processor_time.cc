@@ -73,6 +73,13 @@ Result<Figures> ReadProcessorTime(const House& house, pid_t client) {
   auto postgres = TicksOfTree(deployment.postgres().pid());
   if (!postgres.ok()) return postgres.status();
   times.push_back({"postgres", static_cast<double>(*postgres) * us_per_tick});
+  if (client != getpid()) {  // Such as the server of another transaction manager.
+    long ticks = 0;
+    for (pid_t child : test_support::ChildrenOf(client)) {
+      if (auto one = TicksOf(child); one.ok()) ticks += one->own;
+    }
+    times.push_back({"client's children", static_cast<double>(ticks) * us_per_tick});
+  }
   return times;
 }
 

@@ -61,9 +61,8 @@ class RawWorker final : public Worker {
   const net::Fd log_;
 };
 
-Result<std::unique_ptr<Worker>> Make(const House& house, int64_t account, Steps steps,
-                                     net::Fd log = net::Fd()) {
-  auto sessions = Sessions::Open(house, steps);
+Result<std::unique_ptr<Worker>> Make(const House& house, int64_t account, net::Fd log = net::Fd()) {
+  auto sessions = Sessions::Open(house);
   if (!sessions.ok()) return sessions.status();
   return std::unique_ptr<Worker>(
       std::make_unique<RawWorker>(*std::move(sessions), account, std::move(log)));
@@ -71,18 +70,14 @@ Result<std::unique_ptr<Worker>> Make(const House& house, int64_t account, Steps 
 
 }  // namespace
 
-Result<std::unique_ptr<Worker>> MakeRawSeq(const House& house, int64_t account) {
-  return Make(house, account, Steps::kInTurn);
-}
-
 Result<std::unique_ptr<Worker>> MakeRawOverlapped(const House& house, int64_t account) {
-  return Make(house, account, Steps::kOverlapped);
+  return Make(house, account);
 }
 
 Result<std::unique_ptr<Worker>> MakeRawLogged(const House& house, int64_t account) {
   auto log = house.bare_log->Connect();
   if (!log.ok()) return log.status();
-  return Make(house, account, Steps::kOverlapped, *std::move(log));
+  return Make(house, account, *std::move(log));
 }
 
 }  // namespace assent::bench

@@ -141,9 +141,8 @@ TEST(ProcessorTimeTest, ReadsTheFieldsBehindAnyName) {
 
 TEST(ModesTest, AllAreFoundAndOthersRefusedByName) {
   for (const Mode& mode : Modes()) EXPECT_TRUE(FindMode(mode.name).ok()) << mode.name;
-  EXPECT_THAT(
-      FindMode("fast").status().message(),
-      HasSubstr("mode \"fast\" is unknown; use one of raw-overlapped, raw-seq, raw-logged"));
+  EXPECT_THAT(FindMode("fast").status().message(),
+              HasSubstr("mode \"fast\" is unknown; use one of raw-overlapped, raw-logged"));
 }
 
 TEST(Modes, EachMayBeWatched) {

@@ -2,6 +2,9 @@
 
 #include <httplib.h>
 
+#include <csignal>
+#include <cstdlib>
+#include <filesystem>
 #include <sstream>
 #include <utility>
 
@@ -14,20 +17,19 @@ using std::chrono::duration_cast;
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 
-constexpr seconds kRunnerPatience{60};
+constexpr seconds kRunnerPatience{180};
 
 std::string UrlOf(const std::string& kind, const adapters::ConnectOptions& to) {
   return kind + "://" + to.user + "@" + to.host + ":" + std::to_string(to.port) + "/" + to.database;
 }
 
-// The program and its first arguments. A script receives its mode without the language.
 test_support::Argv Program(const std::string& mode, uint16_t port, const std::string& directory) {
-  const std::string runners = tests::SourceDir() + "/tests/bench/runners/";
-  if (IsJava(mode)) return {runners + "java", directory, std::to_string(port), mode};
-  const bool python = mode.starts_with("python-");
-  return {python ? runners + "python" : "node",
-          runners + (python ? "bench_runner.py" : "transfer.mjs"), std::to_string(port),
-          mode.substr(mode.find('-') + 1)};
+  const char* other = std::getenv("ASSENT_BENCH_RUNNERS");
+  const std::string runners =
+      other != nullptr ? other : tests::SourceDir() + "/tests/bench/runners";
+  const size_t dash = mode.find('-');
+  return {runners + "/" + mode.substr(0, dash), directory, std::to_string(port),
+          mode.substr(dash + 1)};
 }
 
 test_support::Argv WithAddresses(test_support::Argv argv, const House& house) {
@@ -40,7 +42,7 @@ test_support::Argv WithAddresses(test_support::Argv argv, const House& house) {
                    UrlOf(kind, ledger.connect));
   };
   for (const Ledger& ledger : house.in_postgres) add("postgresql", ledger);
-  add("mariadb", house.in_mariadb);
+  add(house.second_kind, house.in_mariadb);
   return argv;
 }
 
@@ -84,11 +86,12 @@ class RunnerCrew final : public Crew {
 
 Result<std::unique_ptr<Runner>> Runner::Start(const std::string& mode, const House& house) {
   std::unique_ptr<Runner> made(new Runner);
+  std::filesystem::create_directory(made->dir_.File("data"));
   const std::string log = made->dir_.File("log");
   test_support::SpawnOptions options;
   options.stdout_file = options.stderr_file = log;
   const test_support::Argv argv =
-      WithAddresses(Program(mode, made->port_, made->dir_.path()), house);
+      WithAddresses(Program(mode, made->port_, made->dir_.File("data")), house);
   auto process = test_support::Process::Spawn(argv, {}, options);
   if (!process.ok()) return process.status();
   made->process_ = *std::move(process);
@@ -97,6 +100,11 @@ Result<std::unique_ptr<Runner>> Runner::Start(const std::string& mode, const Hou
       kRunnerPatience, [&] { return !made->process_->Running() || client.Get("/") != nullptr; });
   if (answers && made->process_->Running()) return made;
   return Unavailable("cannot start the runner: " + test_support::Tail(log));
+}
+
+// The process group includes the servers that the runner has started.
+Runner::~Runner() {
+  if (process_ != nullptr && process_->Running()) kill(-process_->pid(), SIGKILL);
 }
 
 Result<std::string> Runner::Ask(const std::string& what, milliseconds timeout) const {

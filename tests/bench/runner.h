@@ -1,4 +1,4 @@
-// Modes that run in another program: Bitronix, and the Java, Python and Node.js clients.
+// Modes that run in another program: those of Java, Python, Node.js and Go.
 #pragma once
 
 #include <memory>
@@ -11,19 +11,22 @@
 
 namespace assent::bench {
 
-// Bitronix tells one database after the other to prepare and to commit, unless it is told to
-// overlap that, for which it has threads.
-inline constexpr char kBitronix[] = "bitronix";
-inline constexpr char kBitronixOverlapped[] = "bitronix-overlapped";
-inline bool IsJava(const std::string& mode) {
-  return mode.starts_with(kBitronix) || mode.starts_with("java-");
-}
-
-// The program of a mode (tests/bench/runners). It runs as long as this
-// object, so that its JIT-compiled code serves all measurements. Not thread-safe.
+// The program of a mode LANGUAGE-MODE. It runs as long as this object, so that its JIT-compiled
+// code serves all measurements. Not thread-safe.
+//
+//   tests/bench/runners/LANGUAGE FOLDER PORT MODE COORDINATORS RESOURCE=AGENT=URL...
+//
+// POST /open?workers=N opens the connections. POST /work?warmup_ms=W&length_ms=L makes transfers
+// and closes them. It returns a line for each worker: the number of commits, their sum in MariaDB,
+// and the microseconds of each transfer that ended within the L after the W.
+// ASSENT_BENCH_RUNNERS names another folder of such programs.
 class Runner {
  public:
   static Result<std::unique_ptr<Runner>> Start(const std::string& mode, const House& house);
+
+  ~Runner();
+  Runner(const Runner&) = delete;
+  Runner& operator=(const Runner&) = delete;
 
   // The body of the answer to POST `what`; UNAVAILABLE with what went wrong there.
   Result<std::string> Ask(const std::string& what, std::chrono::milliseconds timeout) const;

@@ -121,7 +121,8 @@ Status Mariadb::Run(const std::string& sql) {
 Result<std::string> Mariadb::Ask(const std::string& sql) {
   std::string told;
   Status asked = Caught([&] {
-    std::unique_ptr<sql::ResultSet> rows(statement_->executeQuery(sql));
+    if (!statement_->execute(sql)) return;
+    std::unique_ptr<sql::ResultSet> rows(statement_->getResultSet());
     if (rows->next()) told = rows->getString(1);
   });
   if (!asked.ok()) return asked;
@@ -145,8 +146,8 @@ Status Mariadb::Insert(int64_t id, int64_t account, int64_t change) {
   });
 }
 
-Result<Sessions> Sessions::Open(const House& house, Steps steps) {
-  Sessions made(house, steps);
+Result<Sessions> Sessions::Open(const House& house) {
+  Sessions made(house);
   for (const Ledger& ledger : house.in_postgres) {
     auto postgres = Postgres::Open(ledger.connect);
     if (!postgres.ok()) return postgres.status();

@@ -54,7 +54,7 @@ class Mariadb {
   static Result<std::unique_ptr<Mariadb>> Open(const adapters::ConnectOptions& options);
 
   Status Run(const std::string& sql);
-  // The first field of its answer.
+  // The first field of its result, or "" if it has none.
   Result<std::string> Ask(const std::string& sql);
   Status Update(int64_t change, int64_t account);
   Status Insert(int64_t id, int64_t account, int64_t change);
@@ -71,17 +71,11 @@ class Mariadb {
   uint64_t connection_id_ = 0;
 };
 
-enum class Steps : uint8_t {
-  kInTurn,
-  // PostgreSQL is told without waiting, MariaDB does the same step meanwhile, then the answers are
-  // fetched. No second thread, so no hop between threads either.
-  kOverlapped,
-};
-
-// One connection to each database of the house.
+// One connection to each database of the house. They run each step concurrently, without a thread:
+// PostgreSQL gets its request, MariaDB runs the same step, and then PostgreSQL's result is read.
 class Sessions {
  public:
-  static Result<Sessions> Open(const House& house, Steps steps);
+  static Result<Sessions> Open(const House& house);
 
   // In the order of House::in_postgres.
   const std::vector<std::unique_ptr<Postgres>>& postgres() const { return postgres_; }
@@ -92,12 +86,10 @@ class Sessions {
   Status All(const Start& start, const Run& run) {
     for (const auto& postgres : postgres_) {
       Status started = start(*postgres);
-      if (started.ok() && steps_ == Steps::kInTurn) started = postgres->Wait();
       if (!started.ok()) return started;
     }
     Status in_mariadb = run();
     for (const auto& postgres : postgres_) {
-      if (steps_ == Steps::kInTurn) break;
       if (Status ended = postgres->Wait(); !ended.ok()) return ended;
     }
     return in_mariadb;
@@ -107,10 +99,9 @@ class Sessions {
   Status Work(int64_t id, int64_t account);
 
  private:
-  Sessions(const House& house, Steps steps) : house_(house), steps_(steps) {}
+  explicit Sessions(const House& house) : house_(house) {}
 
   const House& house_;
-  const Steps steps_;
   std::vector<std::unique_ptr<Postgres>> postgres_;
   std::unique_ptr<Mariadb> mariadb_;
 };

@@ -26,7 +26,7 @@ constexpr int64_t kInitialBalance = 1'000'000'000;
 constexpr milliseconds kSettle{20'000};
 // Java compiles what has run often. Until then it is several times slower.
 constexpr milliseconds kJavaWarmup{50'000};
-constexpr milliseconds kScriptWarmup{2'500};
+constexpr milliseconds kScriptWarmup{3'000};
 constexpr int kWarmupWorkers = 8;
 
 // What one measurement brought, with the processors' time while it was measured.
@@ -34,19 +34,25 @@ struct Worked {
   std::vector<Tally> tallies;
   Figures before;
   Figures after;
+  int64_t new_connections = 0;
 };
 Result<Worked> Work(const House& house, const Times& times, Crew* crew) {
   Result<std::vector<Tally>> tallies = Internal("not finished");
   std::thread working([&] { tallies = crew->Work(times); });
   std::this_thread::sleep_until(times.measure_from);
+  auto connections_before = CountConnections(house);
   auto before = ReadProcessorTime(house, crew->pid());
   std::this_thread::sleep_until(times.end);
   auto after = ReadProcessorTime(house, crew->pid());
+  auto connections_after = CountConnections(house);
   working.join();
   if (!tallies.ok()) return tallies.status();
   if (!before.ok()) return before.status();
   if (!after.ok()) return after.status();
-  return Worked{*std::move(tallies), *std::move(before), *std::move(after)};
+  if (!connections_before.ok()) return connections_before.status();
+  if (!connections_after.ok()) return connections_after.status();
+  return Worked{*std::move(tallies), *std::move(before), *std::move(after),
+                *connections_after - *connections_before - kCountingConnections};
 }
 
 uint64_t Committed(const std::vector<Tally>& tallies) {
@@ -149,6 +155,8 @@ Result<Measurement> Bench::Measure(const Mode& mode, int concurrency, millisecon
   measured.calls = MedianCalls(tallies);
   measured.cpu = Risen(worked->before, worked->after, count);
   measured.counts = Risen(*counts_before, *counts_after, static_cast<double>(Committed(tallies)));
+  measured.counts.push_back(
+      {"new connections", static_cast<double>(worked->new_connections) / count});
   return measured;
 }
 
@@ -229,9 +237,10 @@ Result<std::vector<Measurement>> RunTransfer(const TransferOptions& options,
     if (!started.ok()) return started.status();
     runners.push_back(*std::move(started));
     house->runners[mode.name] = runners.back().get();
-    auto warmed =
-        bench.Measure(mode, kWarmupWorkers, IsJava(mode.name) ? kJavaWarmup : kScriptWarmup);
-    if (!warmed.ok()) return warmed.status();
+    milliseconds warmup = mode.name.starts_with("java-") ? kJavaWarmup : kScriptWarmup;
+    if (options.runner_warmup.count() > 0) warmup = options.runner_warmup;
+    auto warmed = bench.Measure(mode, kWarmupWorkers, warmup);
+    if (!warmed.ok()) return Unavailable(mode.name + ", warm-up: " + warmed.status().message());
   }
 
   std::vector<std::pair<Mode, Bench*>> turns;

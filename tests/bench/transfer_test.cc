@@ -12,7 +12,6 @@ namespace {
 TEST(Transfer, EveryModeCommitsAndForcesWhatItSays) {
   TransferOptions options{
       .concurrencies = {1}, .length = std::chrono::milliseconds(1500), .rounds = 1};
-  options.house.witness = true;
   for (const Mode& mode : Modes()) {
     // A snapshot is refused if the machine is slow, and these modes do not retry.
     if (!mode.external && !mode.name.ends_with("snapshots")) options.modes.push_back(mode);

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <iterator>
 #include <memory>
 
@@ -52,21 +53,18 @@ class Worker {
 Status ToStatus(const client::CommitResult& result, client::Acknowledgement ack);
 
 // `account` exists in both databases and is nobody else's.
-using MakeWorker = Result<std::unique_ptr<Worker>> (*)(const House& house, int64_t account);
+using MakeWorker =
+    std::function<Result<std::unique_ptr<Worker>>(const House& house, int64_t account)>;
 
-Result<std::unique_ptr<Worker>> MakeRawSeq(const House& house, int64_t account);
 Result<std::unique_ptr<Worker>> MakeRawOverlapped(const House& house, int64_t account);
 Result<std::unique_ptr<Worker>> MakeRawLogged(const House& house, int64_t account);
 Result<std::unique_ptr<Worker>> MakeRawChecked(const House& house, int64_t account);
-Result<std::unique_ptr<Worker>> MakeRawRelayed(const House& house, int64_t account);
 Result<std::unique_ptr<Worker>> MakeRawGuarded(const House& house, int64_t account);
 Result<std::unique_ptr<Worker>> MakeRawLocal(const House& house, int64_t account);
-Result<std::unique_ptr<Worker>> MakeRawOnePhase(const House& house, int64_t account);
 Result<std::unique_ptr<Worker>> MakeOneWriter(const House& house, int64_t account);
 Result<std::unique_ptr<Worker>> MakeOnePhase(const House& house, int64_t account);
 Result<std::unique_ptr<Worker>> MakeAppHeld(const House& house, int64_t account);
 Result<std::unique_ptr<Worker>> MakeAgentHeld(const House& house, int64_t account);
-Result<std::unique_ptr<Worker>> MakeAgentLate(const House& house, int64_t account);
 Result<std::unique_ptr<Worker>> MakeThreePhase(const House& house, int64_t account);
 
 }  // namespace assent::bench

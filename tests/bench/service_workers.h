@@ -1,0 +1,19 @@
+// Transfers whose writes follow each other, in one service or in a caller and a called service. A
+// function call stands for the request between the two.
+#pragma once
+
+#include "tests/bench/ledger_session.h"
+#include "tests/bench/worker.h"
+
+namespace assent::bench {
+
+// With libassent. `called`: the database of the called service, if there is one.
+Result<std::unique_ptr<Worker>> MakeServices(const House& house, int64_t account,
+                                             std::optional<Side> called);
+
+// The bare equivalent: the same SQL, a message of one byte for each call to the coordinator, and
+// the bare log for the decision.
+Result<std::unique_ptr<Worker>> MakeRawServices(const House& house, int64_t account,
+                                                std::optional<Side> called);
+
+}  // namespace assent::bench
