@@ -56,7 +56,6 @@ class MysqlFinishSession final : public FinishSession {
   const ConnectOptions options_;  // Before identity_, which refers to it.
   std::unique_ptr<Connection> connection_;
   IdentityReader identity_;
-  HistoryCheck history_{*connection_, identity_, options_};
   RightsReader rights_;
   ServerWatch watch_;
   DetachedHolders detached_holders_;
@@ -65,6 +64,7 @@ class MysqlFinishSession final : public FinishSession {
   bool owes_end_ = false;  // Unforgotten has read all rows, but not yet reported the end.
   // Shared with the resource; either may outlive the other.
   const std::shared_ptr<FinishMemory> memory_;
+  HistoryCheck history_{*connection_, identity_, memory_->succession, options_};
 };
 
 }  // namespace assent::adapters::mysql

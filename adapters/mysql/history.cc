@@ -59,7 +59,7 @@ history::Stamp StampAt(const ServerFacts& facts, const ConnectOptions& options, 
 
 Result<history::Report> HistoryCheck::Run(const history::Query& query) {
   history::Report report;
-  if (Status described = Describe(&report); !described.ok()) return described;
+  if (Status described = Describe(query, &report); !described.ok()) return described;
   if (Status read = ReadRow(query, &report); !read.ok()) return read;
   const auto read = ReadLog(connection_);
   if (const auto* error = std::get_if<SqlError>(&read)) return Unavailable(TextOf(*error));
@@ -81,7 +81,7 @@ Result<history::Report> HistoryCheck::Run(const history::Query& query) {
   return report;
 }
 
-Status HistoryCheck::Describe(history::Report* report) {
+Status HistoryCheck::Describe(const history::Query& query, history::Report* report) {
   const ServerFacts& facts = connection_.facts();
   if (Status primary = Proven(WhyNotPrimary(connection_)); !primary.ok()) return primary;
   auto identity = identity_.Read(connection_);
@@ -101,9 +101,12 @@ Status HistoryCheck::Describe(history::Report* report) {
   report->synchronous = IsAnyOn(semi_sync);
   report->session_positions = report->synchronous;
   if (facts.flavour == Flavour::kMysql) {
-    // Succession refuses an asynchronous replica only for the GTIDs that this agent has seen.
+    // Succession refuses an asynchronous replica only for the GTIDs that this agent has seen. It
+    // sees those of a session's own votes only with the next mark.
+    const bool may_have_replica = !executed.empty() && succession_.MayHaveReplica(connection_);
     report->session_positions =
-        executed.empty() || (report->synchronous && WaitsForReplica(connection_));
+        !may_have_replica || (report->synchronous && WaitsForReplica(connection_));
+    if (report->session_positions && query.write) succession_.Executed(facts, executed);
   }
   return Ok();
 }

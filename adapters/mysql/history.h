@@ -6,6 +6,7 @@
 #include "adapters/mysql/connection.h"
 #include "adapters/mysql/gtid.h"
 #include "adapters/mysql/identity.h"
+#include "adapters/mysql/succession.h"
 #include "base/types/history.h"
 
 namespace assent::adapters::mysql {
@@ -15,13 +16,14 @@ history::Stamp StampAt(const ServerFacts& facts, const ConnectOptions& options, 
 // For one session. Not thread-safe.
 class HistoryCheck {
  public:
-  HistoryCheck(Connection& connection, IdentityReader& identity, const ConnectOptions& options)
-      : connection_(connection), identity_(identity), options_(options) {}
+  HistoryCheck(Connection& connection, IdentityReader& identity, Succession& succession,
+               const ConnectOptions& options)
+      : connection_(connection), identity_(identity), succession_(succession), options_(options) {}
 
   Result<history::Report> Run(const history::Query& query);
 
  private:
-  Status Describe(history::Report* report);
+  Status Describe(const history::Query& query, history::Report* report);
   // Sets `row`, and `table_problem` if there is one.
   Status ReadRow(const history::Query& query, history::Report* report);
   Status WriteRow(const history::Query& query, history::Report* report);
@@ -29,6 +31,7 @@ class HistoryCheck {
 
   Connection& connection_;
   IdentityReader& identity_;
+  Succession& succession_;
   const ConnectOptions& options_;
   bool missing_ = false;         // The table.
   bool may_not_create_ = false;  // Only a new session sees a grant on the database.

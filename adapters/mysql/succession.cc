@@ -43,6 +43,18 @@ void Succession::Executed(const ServerFacts& facts, const std::string& gtids) {
   if (uuid_ == facts.server_uuid && !gtids.empty()) executed_ = gtids;
 }
 
+bool Succession::MayHaveReplica(Connection& connection) {
+  // The subquery fails without PROCESS, which the process list needs to show other users.
+  const auto asked = connection.Query(
+      "SELECT COUNT(*), (SELECT COUNT(*) FROM information_schema.innodb_cmp) FROM "
+      "information_schema.processlist WHERE command LIKE 'Binlog Dump%' LIMIT 1");
+  const auto* rows = std::get_if<std::vector<Row>>(&asked);
+  if (rows == nullptr) return true;
+  MutexLock lock(mutex_);
+  if (rows->at(0)[0] != "0") replicated_uuid_ = connection.facts().server_uuid;
+  return replicated_uuid_ == connection.facts().server_uuid;
+}
+
 std::variant<std::optional<std::string>, SqlError> Succession::WhyNot(Connection& connection) {
   const std::string& here = connection.facts().server_uuid;
   std::string before, wanted;

@@ -27,6 +27,10 @@ class Succession {
   // What the server had executed when it listed branches that others have prepared.
   void Executed(const ServerFacts& facts, const std::string& gtids) EXCLUDES(mutex_);
 
+  // Whether this server has had a replica since the agent started, or may have one. A replica that
+  // is disconnected now may still be promoted.
+  bool MayHaveReplica(Connection& connection) EXCLUDES(mutex_);
+
   // Why the resource must not go on here, and what to do; nothing: this is its server, or has just
   // proved to be the successor.
   std::variant<std::optional<std::string>, SqlError> WhyNot(Connection& connection)
@@ -51,6 +55,7 @@ class Succession {
   std::string executed_ GUARDED_BY(mutex_);
   std::deque<Noted> prepared_ GUARDED_BY(mutex_);  // Since then, oldest first.
   std::vector<std::string> predecessors_ GUARDED_BY(mutex_);
+  std::string replicated_uuid_ GUARDED_BY(mutex_);  // The last server that was seen with a replica.
 };
 
 }  // namespace assent::adapters::mysql

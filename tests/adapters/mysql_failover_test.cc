@@ -135,6 +135,21 @@ class MysqlFailover : public ::testing::TestWithParam<ServerUnderTest> {
 };
 INSTANTIATE_TEST_SUITE_P(Servers, MysqlFailover, ::testing::ValuesIn(ReplicatingServers()), NameOf);
 
+TEST_P(MysqlFailover, SessionsDoNotVoteOnceAnAsynchronousReplicaWasSeen) {
+  if (GetParam().is_mariadb) GTEST_SKIP() << "its agent does not compare GTIDs";
+  const auto sessions_vote = [](ResourceManager& agent) {
+    return OpenFinish(agent)->CheckHistory({}).value().session_positions;
+  };
+  EXPECT_FALSE(sessions_vote(*agent_));
+  Run(*new_, "STOP REPLICA");
+  // The source notices the disconnect when it sends an event.
+  EXPECT_TRUE(WaitUntil([&] {
+    Run(*old_, "UPDATE t SET n = n + 1");
+    return sessions_vote(*Agent());
+  }));
+  EXPECT_FALSE(sessions_vote(*agent_));
+}
+
 TEST_P(MysqlFailover, AConnectionIdFromBeforeTheSwitchoverNamesNoSession) {
   if (!GetParam().attaches) GTEST_SKIP() << "no session is closed there";
   const auto named = std::chrono::steady_clock::now();

@@ -37,12 +37,9 @@ def postgresql() -> Tuple[Server, Server]:
 
 @functools.lru_cache(maxsize=None)
 def second_database(kind: str) -> Server:
-    """MariaDB with a semi-synchronous replica, or MySQL with its default, which is no GTIDs."""
+    """MariaDB with a semi-synchronous replica, or MySQL without one."""
     if kind == "mysql":
-        server: Server = Mysql(_cleanup)
-        server.run(*(f"SET GLOBAL gtid_mode = {mode}"
-                     for mode in ("ON_PERMISSIVE", "OFF_PERMISSIVE", "OFF")))
-        return server
+        return Mysql(_cleanup)
     server = Mariadb(_cleanup)
     Mariadb(_cleanup, server).run(
         "STOP REPLICA", "SET GLOBAL rpl_semi_sync_slave_enabled = ON", "START REPLICA")
