@@ -31,6 +31,7 @@ void FakeAgent::Send(AgentOutput batch) {
   MoveAll(batch.inspects, told.inspects);
   MoveAll(batch.examines, told.examines);
   MoveAll(batch.lock_looks, told.lock_looks);
+  MoveAll(batch.history_checks, told.history_checks);
 }
 
 bool FakeAgent::ToldToPrepare(const Gid& gid) const {

@@ -1,10 +1,13 @@
 """A called service that keeps its sessions until the decision."""
-from typing import Any, Dict, Optional, Tuple
+from contextlib import closing
+from typing import Any, Dict, Optional, Sequence, Tuple
+from urllib.parse import urlsplit
 
-from cluster import wait_until
+from cluster import shared, wait_until
 from deployments import LONG_MS, Deployment, deployment
 from driver_process import Driver
 from scenario import BOTH, MY, PG, Scenario, insert, observer, run
+from wiretap import Wiretap, cut
 
 _SESSION_ID = {PG: "SELECT pg_backend_pid()", MY: "SELECT CONNECTION_ID()"}
 
@@ -15,7 +18,7 @@ def is_open(resource: str, session: str) -> bool:
 
 
 class _HeldJoin(Scenario):
-    variants = BOTH
+    variants: Sequence[str] = BOTH
     # Only the service's report or release can then end a commit before the test times out.
     settings: Dict[str, Any] = {"finish_grace_ms": 600_000}
 
@@ -147,6 +150,60 @@ class LostService(_HeldJoin):
         self.commit(caller, "a")
         self.commit(self.call(service, "b", caller)[0], "b")
         self.assert_kept("ab", "ab")
+
+
+class KilledService(_HeldJoin):
+    """The service dies before the database gets a request, or before it reads the reply."""
+
+    settings = LostService.settings
+    variants = tuple(f"{resource}.{point}" for resource in BOTH for point in (
+        "after.insert", "after.prepare", "before.commit", "after.commit"))
+
+    def test_books_are_exact_and_no_lock_remains(self) -> None:
+        resource, when, request = self.variant.split(".")
+        other = PG if resource == MY else MY
+        url, mariadb = shared().postgresql, shared().mariadb
+        port = mariadb["port"] if resource == MY else urlsplit(url).port
+        tap = self.enterContext(closing(Wiretap(port)))
+        tapped = ({"mariadb": {**mariadb, "port": tap.port}} if resource == MY else
+                  {"postgresql": url.replace(f":{port}/", f":{tap.port}/")})
+        caller = self.driver(self.servers())
+        service = self.driver(self.servers(), **tapped,
+                              lend={"size": 1, "held_max": 64, "hold_ms": LONG_MS})
+
+        def kill() -> None:
+            service.process.kill()
+            service.process.wait()
+            cut()
+
+        def start_call(row: str) -> None:
+            caller.begin([other])
+            caller.call("query", resource=other, sql=insert(row))
+            service.join(caller, [resource])
+
+        def finish_call(row: str) -> None:
+            service.call("query", resource=resource, sql=insert(row))
+            service.finish()
+            caller.finish()
+
+        # After this call the session votes for itself, so no agent sees its next branch.
+        start_call("a")
+        finish_call("a")
+        start_call("b")
+        (tap.before if when == "before" else tap.after)[request] = kill
+        if request == "commit":
+            finish_call("b")
+            # A client that can't observe its pool may have released the branch instead.
+            service.kill()
+            self.assert_kept("ab", "ab")
+            return
+        service.send("query", resource=resource, sql=insert("b"))
+        if request == "prepare":
+            service.receive()
+            service.send("return", value="")
+        wait_until("the service is dead", lambda: service.process.returncode is not None)
+        caller.fails("throw")
+        self.assert_kept("a", "a")
 
 
 class ShortPath(_HeldJoin):
