@@ -55,6 +55,10 @@ func (d *scriptedDatabase) Value(ctx context.Context, sql string) (string, error
 	return "", d.Exec(ctx, sql)
 }
 
+func (d *scriptedDatabase) Prepare(ctx context.Context, sql string) (drivers.PrepareReply, error) {
+	return drivers.PrepareReply{}, d.Exec(ctx, sql)
+}
+
 func (d *scriptedDatabase) Key() any     { return d }
 func (d *scriptedDatabase) Status() byte { return drivers.StatusIdle }
 func (d *scriptedDatabase) Closed() bool { return false }

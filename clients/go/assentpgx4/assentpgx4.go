@@ -14,6 +14,9 @@ import (
 	"github.com/jackc/pgx/v4/pgxpool"
 )
 
+// This also applies to pgx 4 under database/sql.
+func init() { drivers.RegisterPgError((*pgconn.PgConn)(nil), (*pgconn.PgError)(nil)) }
+
 // DB is a pool or a connection for one resource. It implements assent.Database.
 type DB struct{ source own.Source }
 

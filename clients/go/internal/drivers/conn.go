@@ -13,6 +13,9 @@ type Conn interface {
 	// Value returns the first field of the first result, or "" for NULL, after all statements of sql have
 	// succeeded. Several statements are allowed only with Identity.Tells.
 	Value(ctx context.Context, sql string) (string, error)
+	// Prepare is Value for a text that contains PREPARE TRANSACTION. It requires Identity.SeesNotices. After an
+	// error the reply has what preceded it.
+	Prepare(ctx context.Context, sql string) (PrepareReply, error)
 	// Status is PostgreSQL's transaction status, or StatusUnknown.
 	Status() byte
 	Closed() bool
@@ -36,9 +39,27 @@ const backendPIDQuery = "SELECT pg_backend_pid()"
 
 // Identity describes a database session.
 type Identity struct {
-	PostgreSQL bool
-	ID         string // The server's number for the session.
-	Tells      bool   // Value accepts several statements.
+	PostgreSQL  bool
+	ID          string // The server's number for the session.
+	Tells       bool   // Value accepts several statements.
+	SeesNotices bool   // Conn.Prepare is supported.
+}
+
+// PrepareReply is what PostgreSQL has sent for a text that contains PREPARE TRANSACTION.
+type PrepareReply struct {
+	Prepared      bool   // That statement has succeeded.
+	Before, After string // The first values that preceded and followed its success.
+	Warned        bool   // There was a notice of any severity.
+}
+
+func (r *PrepareReply) addTag(tag string) { r.Prepared = r.Prepared || tag == "PREPARE TRANSACTION" }
+
+func (r *PrepareReply) addValue(value string) {
+	if r.Prepared && r.After == "" {
+		r.After = value
+	} else if !r.Prepared && r.Before == "" {
+		r.Before = value
+	}
 }
 
 // ProbeTransaction reports whether a PostgreSQL session whose Status is unknown is in a transaction.

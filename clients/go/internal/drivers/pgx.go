@@ -14,6 +14,7 @@ type Wire interface {
 	TxStatus() byte
 	IsBusy() bool
 	IsClosed() bool
+	CancelRequest(context.Context) error
 	Close(context.Context) error
 }
 
@@ -77,7 +78,7 @@ func (c *Pgx) Key() any { return c.Wire }
 // Identify asks the server, because a pooler invents the process id of the login message.
 func (c *Pgx) Identify(ctx context.Context) (Identity, error) {
 	id, err := c.Value(ctx, backendPIDQuery)
-	return Identity{PostgreSQL: true, ID: id, Tells: true}, err
+	return Identity{PostgreSQL: true, ID: id, Tells: true, SeesNotices: c.errorType() != nil}, err
 }
 
 // Exec implements Conn.

@@ -50,6 +50,7 @@ func (c *SQL) Key() any { return c.key }
 func (c *SQL) Identify(ctx context.Context) (identity Identity, err error) {
 	known := c.pgx != nil || c.pqStatus != nil
 	identity.PostgreSQL, identity.Tells = known, known
+	identity.SeesNotices = c.pgx != nil && c.pgx.errorType() != nil || c.pqStatus != nil && PQNotices.Load() != nil
 	if !identity.PostgreSQL {
 		version, err := c.Value(ctx, "SELECT version()")
 		if err != nil {
@@ -103,6 +104,18 @@ func (c *SQL) Value(ctx context.Context, query string) (value string, err error)
 		value = fields[0].(*sql.NullString).String
 	}
 	return value, CloseRows(rows)
+}
+
+func (c *SQL) Prepare(ctx context.Context, query string) (reply PrepareReply, err error) {
+	err = c.Native.Raw(func(driverConn any) (err error) {
+		if c.pgx != nil {
+			reply, err = c.pgx.Prepare(ctx, query)
+		} else {
+			reply, err = preparePQ(ctx, driverConn.(driver.Conn), query)
+		}
+		return err
+	})
+	return reply, err
 }
 
 // CloseRows also returns an error of a later statement or row, which was not read.

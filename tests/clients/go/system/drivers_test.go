@@ -88,25 +88,28 @@ func openSQL(t *testing.T, driverName, address string) *sql.DB {
 
 func sqlFlavor(name, resource, driverName string) flavor {
 	return flavor{name, resource, func(t *testing.T, address string) database {
-		pool := openSQL(t, driverName, address)
-		pool.SetMaxOpenConns(1)
-		db := assentsql.New(resource, pool)
-		return database{db, resource,
-			func(ctx context.Context, tx *assent.Tx, query string, args ...any) error {
-				_, err := db.In(tx).ExecContext(ctx, query, args...)
-				return err
-			},
-			func(tx *assent.Tx, query string) scanner { return db.In(tx).QueryRowContext(ctx, query) },
-			func(tx *assent.Tx, query string) (cursor, func(), error) {
-				rows, err := db.In(tx).QueryContext(ctx, query)
-				return rows, func() { rows.Close() }, err
-			},
-			func(tx *assent.Tx, f func() error) error { return db.In(tx).Savepoint(ctx, f) },
-			func(query string) error {
-				_, err := pool.Exec(query)
-				return err
-			}}
+		return sqlDatabase(resource, openSQL(t, driverName, address))
 	}}
+}
+
+func sqlDatabase(resource string, pool *sql.DB) database {
+	pool.SetMaxOpenConns(1)
+	db := assentsql.New(resource, pool)
+	return database{db, resource,
+		func(ctx context.Context, tx *assent.Tx, query string, args ...any) error {
+			_, err := db.In(tx).ExecContext(ctx, query, args...)
+			return err
+		},
+		func(tx *assent.Tx, query string) scanner { return db.In(tx).QueryRowContext(ctx, query) },
+		func(tx *assent.Tx, query string) (cursor, func(), error) {
+			rows, err := db.In(tx).QueryContext(ctx, query)
+			return rows, func() { rows.Close() }, err
+		},
+		func(tx *assent.Tx, f func() error) error { return db.In(tx).Savepoint(ctx, f) },
+		func(query string) error {
+			_, err := pool.Exec(query)
+			return err
+		}}
 }
 
 func openPgx4(t *testing.T, address string) database {

@@ -63,27 +63,27 @@ func TestRoundTripsOfALaterBranch(t *testing.T) {
 	})
 }
 
-func TestRoundTripsOfAJoin(t *testing.T) {
-	forEachVotingOrder(t, func(t *testing.T, m pairMeter) {
-		service, serviceCalls := tappedClient(t, assent.Config{Timeouts: assent.Timeouts{Hold: hang}})
-		call := httpService(t, service, m.table, m.second)
-		write := func(row string) func() {
-			return func() {
-				must(t, m.client.Scope(ctx, func(ctx context.Context) error {
-					must(t, m.first.execInTx(ctx, m.insert(row)))
-					return call(ctx, row)
-				}))
-			}
+func TestRoundTripsOfAJoin(t *testing.T) { forEachVotingOrder(t, checkRoundTripsOfAJoin) }
+
+func checkRoundTripsOfAJoin(t *testing.T, m pairMeter) {
+	service, serviceCalls := tappedClient(t, assent.Config{Timeouts: assent.Timeouts{Hold: hang}})
+	call := httpService(t, service, m.table, m.second)
+	write := func(row string) func() {
+		return func() {
+			must(t, m.client.Scope(ctx, func(ctx context.Context) error {
+				must(t, m.first.execInTx(ctx, m.insert(row)))
+				return call(ctx, row)
+			}))
 		}
-		equal(t, m.measure(write("a")).agentVotes, 2)
-		for _, row := range []string{"b", "c"} {
-			serviceCalls.take()
-			// The second Commit waits for the service's report. A new connection would add its login.
-			equal(t, m.measure(write(row)), m.steadyCost("Begin Commit Commit"))
-			equal(t, serviceCalls.take(), heldJoinCalls)
-		}
-		m.holds("abc", "abc")
-	})
+	}
+	equal(t, m.measure(write("a")).agentVotes, 2)
+	for _, row := range []string{"b", "c"} {
+		serviceCalls.take()
+		// The second Commit waits for the service's report. A new connection would add its login.
+		equal(t, m.measure(write(row)), m.steadyCost("Begin Commit Commit"))
+		equal(t, serviceCalls.take(), heldJoinCalls)
+	}
+	m.holds("abc", "abc")
 }
 
 // oldLeader answers like a leader without held joins, until upgraded is set.

@@ -54,17 +54,65 @@ func (b *Branch) prepareForAgent(ctx context.Context) error {
 
 // prepareAndVote is for a marked session, whose statements contain all checks.
 func (b *Branch) prepareAndVote(ctx context.Context) error {
-	b.state = prepared
-	if !b.statements.PrepareTells {
-		err := b.run(ctx, b.statements.Prepare)
-		b.vote.shown = err == nil
+	b.vote = vote{verifier: b.vote.verifier} // CheckForOnePhase may have set it.
+	if b.statements.PrepareTells {
+		return b.prepareInOneText(ctx)
+	}
+	last := len(b.statements.Prepare) - 1
+	if err := b.run(ctx, b.statements.Prepare[:last]); err != nil {
 		return err
 	}
-	value, err := b.conn.Value(ctx, strings.Join(b.statements.Prepare, "; "))
-	if err == nil {
-		b.told(value)
+	b.state = prepared
+	if err := b.conn.Exec(ctx, b.statements.Prepare[last]); err != nil {
+		return err
 	}
-	return err
+	b.vote.verifiable = true
+	if b.steps.Position == "" {
+		// Only a `prepare` that can refuse a session has checked its mark. Servers without steps send no other.
+		b.vote.cast = len(b.steps.PrepareUnmarked) > 0 || b.statements.Steps == nil
+	} else if value, err := b.conn.Value(ctx, b.steps.Position); err != nil {
+		b.failToReadPosition(ctx, err)
+	} else {
+		b.takePosition(value)
+	}
+	return nil
+}
+
+// prepareInOneText is for PostgreSQL.
+func (b *Branch) prepareInOneText(ctx context.Context) error {
+	b.state = prepared
+	text := strings.Join(b.statements.Prepare, "; ")
+	if !b.Held.Positions {
+		value, err := b.conn.Value(ctx, text)
+		if err == nil {
+			b.takeToken(value)
+		}
+		return err
+	}
+	if b.steps.Position != "" {
+		text += "; " + b.steps.Position
+	}
+	reply, err := b.conn.Prepare(ctx, text)
+	if err != nil && !reply.Prepared {
+		return err
+	}
+	if b.takeToken(reply.Before) && !b.vote.verifiable {
+		delete(b.session.evidence, b.vote.verifier)
+	}
+	if err != nil {
+		b.failToReadPosition(ctx, err)
+	} else if b.steps.Position != "" && b.vote.verifiable {
+		b.takePosition(reply.After)
+	}
+	// After a warning the branch may be missing on the synchronous standby.
+	b.vote.cast = b.vote.cast && reply.Prepared && !reply.Warned
+	return nil
+}
+
+// failToReadPosition leaves the vote for the prepared branch to the agent.
+func (b *Branch) failToReadPosition(ctx context.Context, err error) {
+	b.vote.cast = false
+	b.failure(ctx, dberrors.Statement, "", drivers.Describe(err)) // It notes a broken connection.
 }
 
 // checkXAServer fails on a demoted MariaDB or MySQL, which would still execute XA statements that the new
@@ -100,7 +148,7 @@ func (b *Branch) failToPrepare(ctx context.Context, phase dberrors.Phase, what s
 
 // CheckForOnePhase reports whether Ticket now allows a one-phase commit.
 func (b *Branch) CheckForOnePhase(ctx context.Context) (bool, *Failure) {
-	if b.statements.OnePhaseCheck == "" || !b.Verified() {
+	if b.statements.OnePhaseCheck == "" || b.steps.Position != "" || !b.Verified() {
 		return false, nil
 	}
 	if failure := b.beforePrepare(ctx); failure != nil {
@@ -110,8 +158,8 @@ func (b *Branch) CheckForOnePhase(ctx context.Context) (bool, *Failure) {
 	if err != nil {
 		return false, b.failToPrepare(ctx, dberrors.Statement, "the check before COMMIT", err)
 	}
-	b.told(value)
-	return b.Verified(), nil
+	b.takeToken(value)
+	return b.vote.cast && b.Verified(), nil
 }
 
 // CommitLocally ends the branch after ONE_PHASE_GRANTED. A failure does not by itself prove a rollback.

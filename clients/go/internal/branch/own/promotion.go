@@ -77,7 +77,7 @@ func (b *Branch) promoteAndBind(ctx context.Context, promote []string, s *pb.Bra
 	for _, texts := range [][]string{s.Prepare, s.Abandon, s.Steps.Commit, s.Steps.Rollback} {
 		bind(texts...)
 	}
-	for _, text := range []*string{&s.CheckPrimary, &s.CheckWritable, &s.Steps.MarkerCheck} {
+	for _, text := range []*string{&s.CheckPrimary, &s.CheckWritable, &s.Steps.MarkerCheck, &s.Steps.Position} {
 		*text = bind(*text)[0]
 	}
 	return nil

@@ -8,40 +8,58 @@ import (
 
 // vote is a session's vote for its own branch (docs/internals/protocols.md 5.1).
 type vote struct {
-	verifier verifier
-	shown    bool   // The session has shown its mark in this branch.
-	token    string // Completes the evidence.
+	verifier   verifier
+	verifiable bool   // The session may keep the evidence of the agent's vote for this branch.
+	cast       bool   // A verified session may vote for this branch.
+	token      string // Completes the evidence.
+	position   string
 }
 
 // OfferVote is called before Begin or AddBranch.
 func (b *Branch) OfferVote() {
-	if b.session.Tells || !b.session.PostgreSQL {
-		b.Held.Mark, b.Held.Tells = b.session.mark, b.session.Tells
+	if s := b.session; s.mark != "" && (s.Tells || !s.PostgreSQL) {
+		b.Held.Mark, b.Held.Tells, b.Held.Evidence = s.mark, s.Tells, s.evidence[b.vote.verifier]
+		b.Held.Positions = s.SeesNotices || !s.PostgreSQL
 	}
 }
 
 // LeaveVoteToAgent is called before a registration. It undoes OfferVote.
 func (b *Branch) LeaveVoteToAgent(finisher pb.Finisher) {
-	b.Held.Mark, b.Held.Tells, b.Held.Finisher = "", false, finisher
+	b.Held.Mark, b.Held.Tells, b.Held.Evidence, b.Held.Positions = "", false, "", false
+	b.Held.Finisher = finisher
 }
 
 // Verified reports whether an agent has verified an earlier branch of this session.
 func (b *Branch) Verified() bool { return b.session.evidence[b.vote.verifier] != "" }
 
-// told takes the result of a statement that returns the mark and a token.
-func (b *Branch) told(value string) {
+// checkMark takes the result of a statement that returns the mark and a token.
+func (b *Branch) checkMark(value string) (token string, shown bool) {
 	mark, token, _ := strings.Cut(value, " ")
-	b.vote.shown, b.vote.token = mark != "" && mark == b.session.mark, token
-	if b.vote.shown {
+	if mark != "" && mark == b.session.mark {
 		b.session.marked = true
+		return token, true
 	} else if b.session.marked {
 		b.session.loseMark()
 	}
+	return "", false
+}
+
+// takeToken takes the result of PostgreSQL's check. The token is empty if the session may not vote.
+func (b *Branch) takeToken(value string) (markShown bool) {
+	b.vote.token, markShown = b.checkMark(value)
+	b.vote.verifiable, b.vote.cast = b.vote.token != "", b.vote.token != ""
+	return markShown
+}
+
+// takePosition takes the result of BranchSteps.position.
+func (b *Branch) takePosition(value string) {
+	b.vote.position, b.vote.verifiable = b.checkMark(value)
+	b.vote.cast = b.vote.position != ""
 }
 
 // Verify stores the evidence that the agent's vote has produced for the session's later votes.
 func (b *Branch) Verify(laterEvidence string) {
-	if b.state != prepared || !b.vote.shown || laterEvidence == "" {
+	if b.state != prepared || !b.vote.verifiable || laterEvidence == "" {
 		return
 	}
 	if b.session.evidence == nil || len(b.session.evidence) > 16 { // Closed clients leave their entries.
@@ -57,9 +75,10 @@ func (b *Branch) Ticket() *pb.Ticket {
 	} else if !b.used {
 		return &pb.Ticket{Gid: b.GID, ReadOnly: true}
 	}
-	if !b.vote.shown || !b.Verified() {
+	if !b.vote.cast || !b.Verified() {
 		return nil
 	}
 	b.session.markLosses = 0
-	return &pb.Ticket{Gid: b.GID, Evidence: strings.Replace(b.session.evidence[b.vote.verifier], "{}", b.vote.token, 1)}
+	return &pb.Ticket{Gid: b.GID, Position: b.vote.position,
+		Evidence: strings.Replace(b.session.evidence[b.vote.verifier], "{}", b.vote.token, 1)}
 }

@@ -13,7 +13,6 @@ import (
 	"assent.example/assent.git/clients/go/assentsql"
 	_ "github.com/go-sql-driver/mysql"
 	_ "github.com/jackc/pgx/v5/stdlib"
-	_ "github.com/lib/pq"
 )
 
 const patience = time.Minute

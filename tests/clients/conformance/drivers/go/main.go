@@ -12,6 +12,8 @@ import (
 	"sync"
 
 	"assent.example/assent.git/clients/go/assent"
+	"assent.example/assent.git/clients/go/assentsql"
+	"github.com/lib/pq"
 )
 
 // command has the arguments of all operations.
@@ -86,6 +88,7 @@ func sendError(err error) {
 }
 
 func main() {
+	assentsql.WatchPQNotices(pq.NoticeHandler, pq.SetNoticeHandler)
 	d := &driver{ctx: context.Background()}
 	interrupts := make(chan os.Signal, 1)
 	signal.Notify(interrupts, os.Interrupt)
