@@ -99,14 +99,14 @@ func TestOwnVotesOnXA(t *testing.T) {
 	m.transfer()
 	m.transfer()
 	equal(t, m.measure(func() { m.transfer() }), want)
-	equal(t, m.ticket(my).Position != "", isMySQL)
+	equal(t, m.ticket(my).GetPosition() != "", isMySQL)
 
 	m.transferWith(my, withPosition(""))
 	equal(t, m.ticket(my) == nil, isMySQL) // Nothing else checks MySQL's mark.
 	m.transferWith(my, withPosition("SELECT no_such_column"))
 	equal(t, m.ticket(my), nil)
 	m.transferWith(my, withPosition(`SELECT CONCAT(@assent_mark, ' a b,\nc')`))
-	equal(t, m.ticket(my).Position, "a b,\nc")
+	equal(t, m.ticket(my).GetPosition(), "a b,\nc")
 
 	before := m.held[my]
 	m.transferWith(my, withPosition("SELECT ''"))
@@ -135,7 +135,7 @@ func TestPositionOnPostgreSQL(t *testing.T) {
 	forEachVoteMeter(t, func(t *testing.T, m *voteMeter) {
 		m.transfer()
 		m.transferWith(pg, withPosition(mark+`E' a b,\nc'`))
-		equal(t, m.ticket(pg).Position, "a b,\nc")
+		equal(t, m.ticket(pg).GetPosition(), "a b,\nc")
 		verified := m.held[pg]
 		equal(t, verified.Positions && verified.Evidence != "", true)
 		// The first fails before its result is described, and the second after that.
