@@ -334,7 +334,8 @@ test('work that nobody awaited is committed, too', async () => {
 });
 
 test('a vote that came with the last statement is handed in', async () => {
-  const ticket = {gid: 'x', agentIncarnation: '18446744073709551615', evidence: 'xid 7', readOnly: false};
+  const ticket = {gid: 'x', agentIncarnation: '18446744073709551615', evidence: 'xid 7', position: '0/1',
+    readOnly: false};
   const {client, leader, worker} = await house({agents: {Open: () => ({gid: 'x', results: [{}], verdict: {ticket}})}});
   await client.transaction((tx) => tx.execute('pg', 'UPDATE a SET b = 1', [], {last: true}));
   assert.equal(worker.calls[0][1].prepare, true);

@@ -8,6 +8,7 @@ const driver_errors_js_1 = require("../drivers/driver-errors.js");
 const session_js_1 = require("../drivers/session.js");
 const agents_js_1 = require("../transport/agents.js");
 const errors_js_1 = require("../values/errors.js");
+const patch_js_1 = require("../values/patch.js");
 const timers_js_1 = require("../values/timers.js");
 const branch_sql_js_1 = require("./branch-sql.js");
 const connections_js_1 = require("./connections.js");
@@ -73,11 +74,14 @@ class OwnBranch {
         if (this.local)
             return undefined;
         if (!this.begun)
-            return { gid: this.branch.gid, agentIncarnation: 0, evidence: '', readOnly: true };
+            return { gid: this.branch.gid, agentIncarnation: 0, evidence: '', readOnly: true, position: '' };
         return this.state === 'prepared' ? this.vote?.ticket : undefined;
     }
     run(sql, signal) {
-        return this.held.within(() => this.held.driver.run(sql), this.fate.deadline.left + agents_js_1.DEADLINE_SLACK_MS, signal);
+        return this.#within(() => this.held.driver.run(sql), signal);
+    }
+    #within(send, signal) {
+        return this.held.within(send, this.fate.deadline.left + agents_js_1.DEADLINE_SLACK_MS, signal);
     }
     /** Only before the first statement. */
     setModes(modes) {
@@ -88,9 +92,8 @@ class OwnBranch {
     #adopt(branch) {
         this.branch = branch;
         this.#sql = new branch_sql_js_1.BranchSql(branch, this.held.driver.family);
-        const { mark, prepareTells } = this.#sql.given;
-        if (mark)
-            this.vote = new own_vote_js_1.OwnVote(this.held.session, branch.gid, this.resource, prepareTells);
+        if (this.#sql.given.mark)
+            this.vote = new own_vote_js_1.OwnVote(this.held.session, branch.gid, this.resource, this.#sql);
         if (this.serializable)
             this.isolation = 'SERIALIZABLE';
     }
@@ -180,7 +183,7 @@ class OwnBranch {
             return this.#lastStep;
         if (evenIfUnused || !this.unused)
             void this.#beginOnce();
-        return this.#step(() => this.#prepare(this.#sql.prepare()));
+        return this.#step(() => this.#prepare(this.#sql.prepare(), this.vote));
     }
     abandon() {
         return this.#step(() => this.#abandon());
@@ -189,9 +192,9 @@ class OwnBranch {
     async checkAlone() {
         const { vote } = this;
         const { onePhaseCheck, onePhaseCommit } = this.#sql.given;
-        if (!onePhaseCheck || !onePhaseCommit || !vote?.verified)
+        if (!onePhaseCheck || !onePhaseCommit || !vote?.needsOnlyCheck)
             return undefined;
-        await this.#step(() => this.run(onePhaseCheck, this.fate.signal).then((rows) => { vote.read(rows); }, (error) => this.#prepareFailed('the check before COMMIT', error, false)));
+        await this.#step(() => this.run(onePhaseCheck, this.fate.signal).then((rows) => { vote.readCheck(rows, 'COMMIT'); }, (error) => this.#prepareFailed('the check before COMMIT', error, false)));
         return this.state === 'working' ? vote.ticket : undefined;
     }
     /** Sends the local COMMIT, and returns its error. Either way the session leaves the transaction. */
@@ -305,21 +308,16 @@ class OwnBranch {
         if (demoted)
             Object.assign(failure, { branchCause: 'NOT_PRIMARY', retryable: true });
     }
-    async #prepare(texts, votes = true) {
+    async #prepare(texts, vote) {
         let sent = false;
         try {
-            let rows;
             for (const [index, sql] of texts.entries()) {
                 // The last statement is the one that prepares. Once it was sent, the agent may see the branch
                 // prepared and vote yes: then only the outcome may end it.
                 sent = index === texts.length - 1;
-                rows = await this.run(sql, this.fate.signal);
+                await (sent && vote ? this.#prepareAndVote(sql, vote) : this.run(sql, this.fate.signal));
             }
             this.state = 'prepared';
-            if (votes && this.#tentativeMark)
-                this.held.session.noteMarked(this.#tentativeMark);
-            if (votes)
-                this.vote?.read(rows);
         }
         catch (error) {
             if (this.#sql.compound && this.#sql.isOtherSession(error))
@@ -328,13 +326,30 @@ class OwnBranch {
                 await this.#prepareFailed('PREPARE', error, sent);
         }
     }
+    async #prepareAndVote(sql, vote) {
+        const { fate: { signal }, held: { driver: { runWatched }, session } } = this;
+        const { position } = this.#sql.steps;
+        const watched = runWatched && await this.#within(() => runWatched(position ? `${sql}; ${position}` : sql), signal);
+        const rows = watched ? watched.firstRows : await this.run(sql, signal);
+        if (this.#tentativeMark)
+            session.noteMarked(this.#tentativeMark);
+        vote.warned = watched?.warned ?? false;
+        vote.readCheck(rows, 'PREPARE');
+        if (!position)
+            return;
+        if (watched)
+            vote.readPosition(watched.lastRows);
+        // The branch is prepared, so a failure only leaves the vote to the agent.
+        else
+            await this.run(position, signal).then((found) => { vote.readPosition(found); }, patch_js_1.ignore);
+    }
     /** A reset between two transactions removes the mark, and must not cost the second one. The agent votes for it. */
     async #prepareUnmarked(mismatch) {
         const { driver, session } = this.held;
         session.loseMark();
         const id = await this.run((0, session_js_1.idQuery)(driver)).then(session_js_1.firstValue, () => undefined);
         if (id === session.id)
-            return this.#prepare(this.#sql.steps.prepareUnmarked, false);
+            return this.#prepare(this.#sql.steps.prepareUnmarked);
         // The agent could not take over a branch that is tied to another session than the registered one.
         session.forget();
         await this.#prepareFailed('PREPARE', mismatch, false);

@@ -1,15 +1,19 @@
 import { type Session } from '../drivers/session.js';
 import type { Ticket } from '../generated/messages.js';
+import type { BranchSql } from './branch-sql.js';
 export declare class OwnVote {
     #private;
     readonly session: Session;
     readonly gid: string;
-    readonly tells: boolean;
-    /** `tells`: the check returns the mark and a token. Otherwise its success is the proof. */
-    constructor(session: Session, gid: string, resource: string, tells: boolean);
-    get verified(): boolean;
+    readonly sql: BranchSql;
+    /** PostgreSQL may have prepared the branch without waiting for its standby. */
+    warned: boolean;
+    constructor(session: Session, gid: string, resource: string, sql: BranchSql);
+    /** Whether a successful check is all that the vote still needs. */
+    get needsOnlyCheck(): boolean;
     /** Takes the result of a check that has succeeded. */
-    read(rows: unknown): void;
+    readCheck(rows: unknown, before: 'PREPARE' | 'COMMIT'): void;
+    readPosition(rows: unknown): void;
     /** Keeps the evidence from the agent's vote on this branch. */
     verify(evidence: string): void;
     get ticket(): Ticket | undefined;

@@ -1,10 +1,12 @@
+import type { EventEmitter } from 'node:events';
 import type { Driver } from './driver.js';
 interface PgResult {
     readonly rows?: {
         busy?: unknown;
     }[];
 }
-export interface PgClient {
+export interface PgClient extends Pick<EventEmitter, 'prependListener' | 'off'> {
+    readonly connection?: object;
     query: (sql: string) => Promise<PgResult | PgResult[]>;
     end?(): unknown;
     getTransactionStatus?(): string | null;

@@ -103,7 +103,10 @@ function cancel({ host, port }, { cancelKey: { processID, secretKey, address } }
     const socket = host.startsWith('/') ? (0, node_net_1.connect)(`${host}/.s.PGSQL.${port}`) : (0, node_net_1.connect)(port, address ?? host);
     socket.on('error', patch_js_1.ignore).setTimeout(CANCEL_TIMEOUT_MS, () => socket.destroy()).resume().write(request);
 }
-const firstRows = (result) => (Array.isArray(result) ? result[0] : result)?.rows;
+const rowsAt = (result, index) => (Array.isArray(result) ? result.at(index) : result)?.rows;
+/** The JavaScript client emits a notice before the result that follows it. The native client, which has no
+ * `connection`, emits none. */
+const emitsNotices = (client) => (0, patch_js_1.can)(client, 'prependListener', 'off') && (0, patch_js_1.can)(client.connection, 'on');
 function pgDriver(client) {
     const internals = new library_internals_js_1.PgInternals(client);
     let intercepted = 0;
@@ -121,19 +124,31 @@ function pgDriver(client) {
     let lastStatus;
     internals.onMessage('readyForQuery', ({ status }) => { lastStatus = status; });
     const statusNow = () => internals.ready ? client.getTransactionStatus?.() ?? lastStatus : undefined;
-    const run = async (sql) => {
+    const send = async (sql, read) => {
         if (gate.closed)
-            return firstRows(await gate.pass(sql));
+            return read(await gate.pass(sql));
         const before = intercepted;
         const result = await (0, borrower_js_1.callAs)('unguarded', () => client.query(sql));
         // The application has put back a method that it had saved before the connection was first enlisted.
         if (intercepted === before)
             intercept();
         guardedQuery = client.query;
-        return firstRows(result);
+        return read(result);
+    };
+    const run = (sql) => send(sql, (result) => rowsAt(result, 0));
+    const runWatched = async (sql) => {
+        let warned = false;
+        const onNotice = () => { warned = true; };
+        client.prependListener('notice', onNotice);
+        try {
+            return await send(sql, (result) => ({ firstRows: rowsAt(result, 0), lastRows: rowsAt(result, -1), warned }));
+        }
+        finally {
+            client.off('notice', onNotice);
+        }
     };
     return {
-        connection: client, family: 'pg', run, gate,
+        connection: client, family: 'pg', run, gate, runWatched: emitsNotices(client) ? runWatched : undefined,
         close: () => client.end?.(),
         cancel: () => { cancel(client, internals); },
         hasFailed: () => statusNow() === 'E',

@@ -5,6 +5,8 @@ export declare function firstValue(rows: unknown): string;
 export declare const idQuery: ({ family }: Driver) => string;
 /** For a connection to MariaDB or MySQL. It asks the server at most once. */
 export declare function leadsToMariadb(driver: Driver, run: (sql: string) => Promise<unknown>): boolean | Promise<boolean>;
+/** Names the cluster's incarnation and the resource whose agent verifies a session. `id` is a gtrid or a gid. */
+export declare const verifierOf: (id: string, resource: string) => string;
 export declare class Session {
     #private;
     readonly driver: Driver;
@@ -14,15 +16,15 @@ export declare class Session {
     mark: string;
     /** The statement that has set the mark. An upgraded coordinator may send another one. */
     markedBy: string;
-    /** By the cluster and resource whose agent has verified the session: the evidence for its votes. */
+    /** The evidence for the session's votes, by `verifierOf`. */
     readonly evidence: Map<string, string>;
     private constructor();
     static known(driver: Driver): Session | undefined;
     static identify(driver: Driver): Promise<Session>;
     /** For a branch whose agent votes. */
     describe(finisher: Finisher): AppHeld;
-    /** For a branch that can vote for itself. */
-    describeVoter(): AppHeld;
+    /** For a branch that can vote for itself. `gtrid` is any transaction of the cluster that receives the description. */
+    describeVoter(gtrid: string, resource: string): AppHeld;
     loseMark(): void;
     noteMarked(sql: string): void;
     /** The connection now leads to another session. */

@@ -1,6 +1,6 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
-exports.Session = exports.idQuery = void 0;
+exports.Session = exports.verifierOf = exports.idQuery = void 0;
 exports.firstValue = firstValue;
 exports.leadsToMariadb = leadsToMariadb;
 exports.isInTransaction = isInTransaction;
@@ -30,6 +30,9 @@ function leadsToMariadb(driver, run) {
         return found;
     });
 }
+/** Names the cluster's incarnation and the resource whose agent verifies a session. `id` is a gtrid or a gid. */
+const verifierOf = (id, resource) => `${id.split('.', 2).join('.')} ${resource}`;
+exports.verifierOf = verifierOf;
 class Session {
     driver;
     id;
@@ -38,7 +41,7 @@ class Session {
     mark;
     /** The statement that has set the mark. An upgraded coordinator may send another one. */
     markedBy = '';
-    /** By the cluster and resource whose agent has verified the session: the evidence for its votes. */
+    /** The evidence for the session's votes, by `verifierOf`. */
     evidence = new Map();
     #losses = 0;
     constructor(driver, id, since) {
@@ -62,10 +65,19 @@ class Session {
         const ageMs = Math.min(Math.floor(timers_js_1.performance.now() - this.since), 2 ** 32 - 1);
         return {
             connectionId: this.id, finisher, ageMs, mark: '', tells: false, plans: false, promoted: false, localName: '',
+            evidence: '', positions: false,
         };
     }
-    /** For a branch that can vote for itself. */
-    describeVoter() { return { ...this.describe('APP'), mark: this.mark, tells: this.mark !== '' }; }
+    /** For a branch that can vote for itself. `gtrid` is any transaction of the cluster that receives the description. */
+    describeVoter(gtrid, resource) {
+        const { mark, driver: { family, runWatched } } = this;
+        if (!mark)
+            return this.describe('APP');
+        return {
+            ...this.describe('APP'), mark, tells: true, evidence: this.evidence.get((0, exports.verifierOf)(gtrid, resource)) ?? '',
+            positions: family === 'mysql' || runWatched !== undefined,
+        };
+    }
     loseMark() {
         this.mark = ++this.#losses < LOSSES_MAX ? (0, node_crypto_1.randomUUID)() : '';
         this.noteMarked('');

@@ -36,6 +36,8 @@ export interface AppHeld {
     plans: boolean;
     promoted: boolean;
     localName: string;
+    evidence: string;
+    positions: boolean;
 }
 export declare const AppHeld: Message<AppHeld>;
 export interface BranchRequest {
@@ -66,6 +68,7 @@ export interface Ticket {
     agentIncarnation: Integer64;
     evidence: string;
     readOnly: boolean;
+    position: string;
 }
 export declare const Ticket: Message<Ticket>;
 export declare const LocalCommitNames: readonly ["UNSPECIFIED", "WANTED", "SENT", "NEVER"];
@@ -193,6 +196,7 @@ export interface BranchSteps {
     prepareUnmarked: string[];
     otherSessionToken: string;
     promote: string[];
+    position: string;
     beginInside: string[];
     marker: string;
     markerCheck: string;

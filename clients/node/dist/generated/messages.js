@@ -52,6 +52,8 @@ exports.AppHeld = new codec_js_1.Message('AppHeld', [
     [6, 'plans', 'bool', 'single'],
     [7, 'promoted', 'bool', 'single'],
     [8, 'localName', 'string', 'single'],
+    [9, 'evidence', 'string', 'single'],
+    [10, 'positions', 'bool', 'single'],
 ]);
 exports.BranchRequest = new codec_js_1.Message('BranchRequest', [
     [1, 'resource', 'string', 'single'],
@@ -89,6 +91,7 @@ exports.Ticket = new codec_js_1.Message('Ticket', [
     [2, 'agentIncarnation', 'uint64', 'single'],
     [3, 'evidence', 'string', 'single'],
     [4, 'readOnly', 'bool', 'single'],
+    [5, 'position', 'string', 'single'],
 ]);
 exports.LocalCommitNames = [
     'UNSPECIFIED',
@@ -230,6 +233,7 @@ exports.BranchSteps = new codec_js_1.Message('BranchSteps', [
     [5, 'prepareUnmarked', 'string', 'repeated'],
     [6, 'otherSessionToken', 'string', 'single'],
     [18, 'promote', 'string', 'repeated'],
+    [19, 'position', 'string', 'single'],
     [7, 'beginInside', 'string', 'repeated'],
     [8, 'marker', 'string', 'single'],
     [9, 'markerCheck', 'string', 'single'],

@@ -1,6 +1,6 @@
 import { type Held } from '../branch/connections.js';
 import type { Links } from '../branch/links.js';
-import type { BeginRequest, TransactionIsolation } from '../generated/messages.js';
+import type { AppHeld, BeginRequest, TransactionIsolation } from '../generated/messages.js';
 import type { Draft } from '../wire/codec.js';
 import { type BeginOptions } from './begin-options.js';
 export declare class BeginPlan {
@@ -16,6 +16,7 @@ export declare class BeginPlan {
     /** Equal for plans whose transactions are interchangeable. Undefined: it needs a Begin of its own. */
     get kind(): string | undefined;
     request(): Draft<BeginRequest>;
+    protected describe(resource: string, { session }: Held): AppHeld;
     /** Whether the connection comes from an attached source or a framework instance. */
     isIntegrated({ pool, source }: Held): boolean;
     allowsOnePhase(held: Held): boolean;

@@ -37,8 +37,11 @@ class BeginPlan {
             client: this.links.attendance.client, label, clientKey, timeoutMs: timeoutMs && Math.ceil(timeoutMs),
             protocol: (0, protocols_js_1.toProtocol)(protocol), onePhase: this.#onePhase, isolation: this.isolation,
             branches: this.snapshotOf?.map((resource) => ({ resource })) ??
-                [...this.held].map(([resource, { session }]) => ({ resource, appHeld: session.describeVoter() })),
+                [...this.held].map(([resource, held]) => ({ resource, appHeld: this.describe(resource, held) })),
         };
+    }
+    describe(resource, { session }) {
+        return session.describeVoter(this.links.coordinators.lastBegun, resource);
     }
     /** Whether the connection comes from an attached source or a framework instance. */
     isIntegrated({ pool, source }) {

@@ -20,7 +20,7 @@ class PromotionPlan extends begin_plan_js_1.BeginPlan {
     request() {
         const { first } = this;
         const branches = first && [{ resource: first.resource,
-                appHeld: { ...first.held.session.describeVoter(), promoted: true, localName: first.branch.localName } }];
+                appHeld: { ...this.describe(first.resource, first.held), promoted: true, localName: first.branch.localName } }];
         return { ...super.request(), branches };
     }
 }

@@ -40,7 +40,7 @@ class Registration {
     async #add(resource, { pool, session }) {
         const { fate: { gtrid, token, origin, deadline, signal }, links: { agents, holding }, joinId } = this;
         const finisher = origin !== 'joined' || (pool && holding.max > 0) ? 'APP' : 'AGENT';
-        const appHeld = finisher === 'APP' ? session.describeVoter() : session.describe(finisher);
+        const appHeld = finisher === 'APP' ? session.describeVoter(gtrid, resource) : session.describe(finisher);
         const giveUp = new time_js_1.Deadline(Math.min(agents.retryForMs, deadline.left + agents_js_1.DEADLINE_SLACK_MS));
         const { reply, failure } = await this.links.coordinators.call(messages_js_1.AddBranch, { gtrid, token, joinId, openId: (0, node_crypto_1.randomUUID)(), branch: { resource, appHeld } }, { giveUp, mayRepeat: failure_js_1.isPassing, signal });
         if (reply?.branch)

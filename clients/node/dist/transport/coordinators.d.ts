@@ -37,6 +37,8 @@ export declare class Coordinators {
     readonly tls: TlsOptions | undefined;
     readonly tryTimeoutMs: number;
     severalGroups: boolean;
+    /** The gtrid of the latest Begin, which names the cluster and its incarnation. */
+    lastBegun: string;
     /** Counts the signs that a leader may have been lost, and its transactions with it. */
     disruptions: number;
     /** A promotion has found no leader, and no call has succeeded since. */

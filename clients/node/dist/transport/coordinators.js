@@ -40,6 +40,8 @@ class Coordinators {
     #avoided = new WeakMap();
     #turn = 0;
     severalGroups = false;
+    /** The gtrid of the latest Begin, which names the cluster and its incarnation. */
+    lastBegun = '';
     /** Counts the signs that a leader may have been lost, and its transactions with it. */
     disruptions = 0;
     /** A promotion has found no leader, and no call has succeeded since. */
@@ -104,6 +106,7 @@ class Coordinators {
     }
     noteBegun({ gtrid, groups }, endpoint) {
         this.severalGroups = groups > 1;
+        this.lastBegun = gtrid;
         const node = this.#find(endpoint);
         if (node)
             this.#remember((0, exports.groupOf)(gtrid), node);

@@ -10,6 +10,7 @@ import {DEADLINE_SLACK_MS} from '../transport/agents.js';
 import type {WorkFailure} from '../transport/work-failure.js';
 import {AssentError, invalid} from '../values/errors.js';
 import type {OutcomeWord} from '../values/outcome.js';
+import {ignore} from '../values/patch.js';
 import type {Signal} from '../values/signal.js';
 import {clearTimeout, performance, setTimeout} from '../values/timers.js';
 import {BranchSql, type Registered} from './branch-sql.js';
@@ -89,12 +90,16 @@ export class OwnBranch {
 
   get ticket(): Ticket | undefined {
     if (this.local) return undefined;
-    if (!this.begun) return {gid: this.branch.gid, agentIncarnation: 0, evidence: '', readOnly: true};
+    if (!this.begun) return {gid: this.branch.gid, agentIncarnation: 0, evidence: '', readOnly: true, position: ''};
     return this.state === 'prepared' ? this.vote?.ticket : undefined;
   }
 
   run(sql: string, signal?: Signal): Promise<unknown> {
-    return this.held.within(() => this.held.driver.run(sql), this.fate.deadline.left + DEADLINE_SLACK_MS, signal);
+    return this.#within(() => this.held.driver.run(sql), signal);
+  }
+
+  #within<T>(send: () => Promise<T>, signal: Signal | undefined): Promise<T> {
+    return this.held.within(send, this.fate.deadline.left + DEADLINE_SLACK_MS, signal);
   }
 
   /** Only before the first statement. */
@@ -107,8 +112,7 @@ export class OwnBranch {
   #adopt(branch: Registered): void {
     this.branch = branch;
     this.#sql = new BranchSql(branch, this.held.driver.family);
-    const {mark, prepareTells} = this.#sql.given;
-    if (mark) this.vote = new OwnVote(this.held.session, branch.gid, this.resource, prepareTells);
+    if (this.#sql.given.mark) this.vote = new OwnVote(this.held.session, branch.gid, this.resource, this.#sql);
     if (this.serializable) this.isolation = 'SERIALIZABLE';
   }
 
@@ -195,7 +199,7 @@ export class OwnBranch {
   prepare(evenIfUnused: boolean): Promise<void> {
     if (this.local) return this.#lastStep;
     if (evenIfUnused || !this.unused) void this.#beginOnce();
-    return this.#step(() => this.#prepare(this.#sql.prepare()));
+    return this.#step(() => this.#prepare(this.#sql.prepare(), this.vote));
   }
 
   abandon(): Promise<void> {
@@ -206,8 +210,9 @@ export class OwnBranch {
   async checkAlone(): Promise<Ticket | undefined> {
     const {vote} = this;
     const {onePhaseCheck, onePhaseCommit} = this.#sql.given;
-    if (!onePhaseCheck || !onePhaseCommit || !vote?.verified) return undefined;
-    await this.#step(() => this.run(onePhaseCheck, this.fate.signal).then((rows) => { vote.read(rows); },
+    if (!onePhaseCheck || !onePhaseCommit || !vote?.needsOnlyCheck) return undefined;
+    await this.#step(() => this.run(onePhaseCheck, this.fate.signal).then(
+      (rows) => { vote.readCheck(rows, 'COMMIT'); },
       (error: unknown) => this.#prepareFailed('the check before COMMIT', error, false)));
     return this.state === 'working' ? vote.ticket : undefined;
   }
@@ -320,23 +325,34 @@ export class OwnBranch {
     if (demoted) Object.assign(failure, {branchCause: 'NOT_PRIMARY', retryable: true});
   }
 
-  async #prepare(texts: readonly string[], votes = true): Promise<void> {
+  async #prepare(texts: readonly string[], vote?: OwnVote): Promise<void> {
     let sent = false;
     try {
-      let rows;
       for (const [index, sql] of texts.entries()) {
         // The last statement is the one that prepares. Once it was sent, the agent may see the branch
         // prepared and vote yes: then only the outcome may end it.
         sent = index === texts.length - 1;
-        rows = await this.run(sql, this.fate.signal);
+        await (sent && vote ? this.#prepareAndVote(sql, vote) : this.run(sql, this.fate.signal));
       }
       this.state = 'prepared';
-      if (votes && this.#tentativeMark) this.held.session.noteMarked(this.#tentativeMark);
-      if (votes) this.vote?.read(rows);
     } catch (error) {
       if (this.#sql.compound && this.#sql.isOtherSession(error)) await this.#prepareUnmarked(error);
       else await this.#prepareFailed('PREPARE', error, sent);
     }
+  }
+
+  async #prepareAndVote(sql: string, vote: OwnVote): Promise<void> {
+    const {fate: {signal}, held: {driver: {runWatched}, session}} = this;
+    const {position} = this.#sql.steps;
+    const watched = runWatched && await this.#within(() => runWatched(position ? `${sql}; ${position}` : sql), signal);
+    const rows = watched ? watched.firstRows : await this.run(sql, signal);
+    if (this.#tentativeMark) session.noteMarked(this.#tentativeMark);
+    vote.warned = watched?.warned ?? false;
+    vote.readCheck(rows, 'PREPARE');
+    if (!position) return;
+    if (watched) vote.readPosition(watched.lastRows);
+    // The branch is prepared, so a failure only leaves the vote to the agent.
+    else await this.run(position, signal).then((found) => { vote.readPosition(found); }, ignore);
   }
 
   /** A reset between two transactions removes the mark, and must not cost the second one. The agent votes for it. */
@@ -344,7 +360,7 @@ export class OwnBranch {
     const {driver, session} = this.held;
     session.loseMark();
     const id = await this.run(idQuery(driver)).then(firstValue, () => undefined);
-    if (id === session.id) return this.#prepare(this.#sql.steps.prepareUnmarked, false);
+    if (id === session.id) return this.#prepare(this.#sql.steps.prepareUnmarked);
     // The agent could not take over a branch that is tied to another session than the registered one.
     session.forget();
     await this.#prepareFailed('PREPARE', mismatch, false);

@@ -8,6 +8,14 @@ export interface Gate {
   refuseWaiting(error: () => unknown): void;
 }
 
+/** The results of a text with several statements. */
+export interface Watched {
+  readonly firstRows: unknown;
+  readonly lastRows: unknown;
+  /** The server has sent a notice of any severity. */
+  readonly warned: boolean;
+}
+
 /** One connection. Creating its Driver intercepts the connection's methods for the rest of its life. */
 export interface Driver {
   readonly connection: object;
@@ -16,6 +24,8 @@ export interface Driver {
   readonly serverVersion?: string | undefined;
   /** Runs a statement past the guard, and returns its rows: of several statements, those of the first. */
   run(sql: string): Promise<unknown>;
+  /** PostgreSQL: like `run`. Unset if the driver may hide a notice. */
+  readonly runWatched?: ((sql: string) => Promise<Watched>) | undefined;
   /** Closes the connection at once. */
   close(): unknown;
   /** Asks the server to cancel the running statement. */

@@ -1,17 +1,19 @@
 // Intercepts a client of pg: promises, callbacks, named statements, and submittables such as cursors and streams.
 import {AsyncResource} from 'node:async_hooks';
+import type {EventEmitter} from 'node:events';
 import {connect} from 'node:net';
 import {cursorTextOf, isPrismaQuery, PgInternals, wrapReplies, type PgQuery} from '../values/library-internals.js';
 import {can, deferred, ignore, patch, type Callback, type Method} from '../values/patch.js';
 import {callAs, recipientFor, type Operation, type Recipient} from './borrower.js';
 import {isSessionBusy} from './driver-errors.js';
-import type {Driver} from './driver.js';
+import type {Driver, Watched} from './driver.js';
 import {EarlyClose} from './pg-cursor.js';
 import {PgGate} from './pg-gate.js';
 
 interface PgResult { readonly rows?: {busy?: unknown}[] }
 
-export interface PgClient {
+export interface PgClient extends Pick<EventEmitter, 'prependListener' | 'off'> {
+  readonly connection?: object;
   query: (sql: string) => Promise<PgResult | PgResult[]>;
   end?(): unknown;
   getTransactionStatus?(): string | null;
@@ -112,8 +114,13 @@ function cancel({host, port}: PgClient, {cancelKey: {processID, secretKey, addre
   socket.on('error', ignore).setTimeout(CANCEL_TIMEOUT_MS, () => socket.destroy()).resume().write(request);
 }
 
-const firstRows = (result: PgResult | PgResult[]): PgResult['rows'] =>
-  (Array.isArray(result) ? result[0] : result)?.rows;
+const rowsAt = (result: PgResult | PgResult[], index: number): PgResult['rows'] =>
+  (Array.isArray(result) ? result.at(index) : result)?.rows;
+
+/** The JavaScript client emits a notice before the result that follows it. The native client, which has no
+ * `connection`, emits none. */
+const emitsNotices = (client: PgClient): boolean =>
+  can(client, 'prependListener', 'off') && can(client.connection, 'on');
 
 export function pgDriver(client: PgClient): Driver {
   const internals = new PgInternals(client);
@@ -133,17 +140,28 @@ export function pgDriver(client: PgClient): Driver {
   internals.onMessage('readyForQuery', ({status}) => { lastStatus = status; });
   const statusNow = (): string | undefined =>
     internals.ready ? client.getTransactionStatus?.() ?? lastStatus : undefined;
-  const run = async (sql: string): Promise<{busy?: unknown}[] | undefined> => {
-    if (gate.closed) return firstRows(await gate.pass(sql) as PgResult | PgResult[]);
+  const send = async <T>(sql: string, read: (result: PgResult | PgResult[]) => T): Promise<T> => {
+    if (gate.closed) return read(await gate.pass(sql) as PgResult | PgResult[]);
     const before = intercepted;
     const result = await callAs('unguarded', () => client.query(sql));
     // The application has put back a method that it had saved before the connection was first enlisted.
     if (intercepted === before) intercept();
     guardedQuery = client.query;
-    return firstRows(result);
+    return read(result);
+  };
+  const run = (sql: string): Promise<PgResult['rows']> => send(sql, (result) => rowsAt(result, 0));
+  const runWatched = async (sql: string): Promise<Watched> => {
+    let warned = false;
+    const onNotice = (): void => { warned = true; };
+    client.prependListener('notice', onNotice);
+    try {
+      return await send(sql, (result) => ({firstRows: rowsAt(result, 0), lastRows: rowsAt(result, -1), warned}));
+    } finally {
+      client.off('notice', onNotice);
+    }
   };
   return {
-    connection: client, family: 'pg', run, gate,
+    connection: client, family: 'pg', run, gate, runWatched: emitsNotices(client) ? runWatched : undefined,
     close: () => client.end?.(),
     cancel: () => { cancel(client, internals); },
     hasFailed: () => statusNow() === 'E',

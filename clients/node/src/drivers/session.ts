@@ -32,12 +32,15 @@ export function leadsToMariadb(driver: Driver, run: (sql: string) => Promise<unk
   });
 }
 
+/** Names the cluster's incarnation and the resource whose agent verifies a session. `id` is a gtrid or a gid. */
+export const verifierOf = (id: string, resource: string): string => `${id.split('.', 2).join('.')} ${resource}`;
+
 export class Session {
   /** Identifies the session in its own votes (docs/internals/protocols.md 5.1). Empty: it does not vote. */
   mark: string;
   /** The statement that has set the mark. An upgraded coordinator may send another one. */
   markedBy = '';
-  /** By the cluster and resource whose agent has verified the session: the evidence for its votes. */
+  /** The evidence for the session's votes, by `verifierOf`. */
   readonly evidence = new Map<string, string>();
   #losses = 0;
 
@@ -62,11 +65,19 @@ export class Session {
     const ageMs = Math.min(Math.floor(performance.now() - this.since), 2 ** 32 - 1);
     return {
       connectionId: this.id, finisher, ageMs, mark: '', tells: false, plans: false, promoted: false, localName: '',
+      evidence: '', positions: false,
     };
   }
 
-  /** For a branch that can vote for itself. */
-  describeVoter(): AppHeld { return {...this.describe('APP'), mark: this.mark, tells: this.mark !== ''}; }
+  /** For a branch that can vote for itself. `gtrid` is any transaction of the cluster that receives the description. */
+  describeVoter(gtrid: string, resource: string): AppHeld {
+    const {mark, driver: {family, runWatched}} = this;
+    if (!mark) return this.describe('APP');
+    return {
+      ...this.describe('APP'), mark, tells: true, evidence: this.evidence.get(verifierOf(gtrid, resource)) ?? '',
+      positions: family === 'mysql' || runWatched !== undefined,
+    };
+  }
 
   loseMark(): void {
     this.mark = ++this.#losses < LOSSES_MAX ? randomUUID() : '';

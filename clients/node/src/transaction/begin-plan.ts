@@ -1,7 +1,7 @@
 // What a transaction asks of Begin.
 import {isFramework, type Held} from '../branch/connections.js';
 import type {Links} from '../branch/links.js';
-import type {BeginRequest, TransactionIsolation} from '../generated/messages.js';
+import type {AppHeld, BeginRequest, TransactionIsolation} from '../generated/messages.js';
 import {toProtocol} from '../values/protocols.js';
 import type {Draft} from '../wire/codec.js';
 import {traceparentOf, type BeginOptions} from './begin-options.js';
@@ -32,8 +32,12 @@ export class BeginPlan {
       client: this.links.attendance.client, label, clientKey, timeoutMs: timeoutMs && Math.ceil(timeoutMs),
       protocol: toProtocol(protocol), onePhase: this.#onePhase, isolation: this.isolation,
       branches: this.snapshotOf?.map((resource) => ({resource})) ??
-        [...this.held].map(([resource, {session}]) => ({resource, appHeld: session.describeVoter()})),
+        [...this.held].map(([resource, held]) => ({resource, appHeld: this.describe(resource, held)})),
     };
+  }
+
+  protected describe(resource: string, {session}: Held): AppHeld {
+    return session.describeVoter(this.links.coordinators.lastBegun, resource);
   }
 
   /** Whether the connection comes from an attached source or a framework instance. */

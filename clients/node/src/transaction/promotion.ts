@@ -26,7 +26,7 @@ class PromotionPlan extends BeginPlan {
   override request(): Draft<BeginRequest> {
     const {first} = this;
     const branches = first && [{resource: first.resource,
-      appHeld: {...first.held.session.describeVoter(), promoted: true, localName: first.branch.localName}}];
+      appHeld: {...this.describe(first.resource, first.held), promoted: true, localName: first.branch.localName}}];
     return {...super.request(), branches};
   }
 }

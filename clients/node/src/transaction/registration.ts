@@ -37,7 +37,7 @@ export class Registration {
   async #add(resource: string, {pool, session}: Held): Promise<Registered | undefined> {
     const {fate: {gtrid, token, origin, deadline, signal}, links: {agents, holding}, joinId} = this;
     const finisher = origin !== 'joined' || (pool && holding.max > 0) ? 'APP' : 'AGENT';
-    const appHeld = finisher === 'APP' ? session.describeVoter() : session.describe(finisher);
+    const appHeld = finisher === 'APP' ? session.describeVoter(gtrid, resource) : session.describe(finisher);
     const giveUp = new Deadline(Math.min(agents.retryForMs, deadline.left + DEADLINE_SLACK_MS));
     const {reply, failure} = await this.links.coordinators.call(AddBranch,
       {gtrid, token, joinId, openId: randomUUID(), branch: {resource, appHeld}},

@@ -59,6 +59,8 @@ export class Coordinators {
   readonly #avoided = new WeakMap<Channel, Deadline>();
   #turn = 0;
   severalGroups = false;
+  /** The gtrid of the latest Begin, which names the cluster and its incarnation. */
+  lastBegun = '';
   /** Counts the signs that a leader may have been lost, and its transactions with it. */
   disruptions = 0;
   /** A promotion has found no leader, and no call has succeeded since. */
@@ -116,6 +118,7 @@ export class Coordinators {
 
   noteBegun({gtrid, groups}: {gtrid: string; groups: number}, endpoint: string): void {
     this.severalGroups = groups > 1;
+    this.lastBegun = gtrid;
     const node = this.#find(endpoint);
     if (node) this.#remember(groupOf(gtrid), node);
   }

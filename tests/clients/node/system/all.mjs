@@ -4,6 +4,7 @@ import './features.mjs';
 import './joins.mjs';
 import './first-use.mjs';
 import './costs.mjs';
+import './standby.mjs';
 import './one-phase.mjs';
 import './batch.mjs';
 import './hygiene.mjs';

@@ -3,10 +3,10 @@
 import assert from 'node:assert/strict';
 import mysql from 'mysql2/promise';
 import pg from 'pg';
-import {Channel} from '../../../../clients/node/dist/transport/channel.js';
 import {deploy} from './deployment.mjs';
 import {fail, gate, ignore, insert, MARIADB_URL, observe, outside, POSTGRESQL_URL, test, waitUntil}
   from './fixture.mjs';
+import {meter} from './meter.mjs';
 import {PG_STATUS_QUERY, relayTo} from './relay.mjs';
 
 const TWO_PHASES = ['BEGIN', 'work', 'PREPARE', 'COMMIT PREPARED'];
@@ -15,29 +15,6 @@ const PROMOTED = {
   bank_pg: {pg: ['BEGIN', 'work', 'promote', 'promote', 'PREPARE', 'COMMIT PREPARED']},
   bank_my: {my: ['BEGIN', 'work', 'promote', 'PREPARE', 'COMMIT PREPARED']},
 };
-const NOTHING = {calls: [], pg: [], my: [], agentVotes: 0, decisions: 0};
-const COUNTERS = ['assent_link_messages_total{direction="out",kind="prepare"',
-  'assent_log_proposals_total{kind="decision"', 'assent_log_forced_writes_total'];
-
-/** Stops the client's clock, so that nothing that it has learned or begun ahead expires. */
-function meter(t, {metric, endpoints}, relays) {
-  const now = performance.now();
-  t.mock.method(performance, 'now', () => now);
-  const {mock} = t.mock.method(Channel.prototype, 'call');
-  return async (transaction, expected) => {
-    const before = await Promise.all(COUNTERS.map(metric));
-    for (const relay of relays) relay.take();
-    mock.resetCalls();
-    await transaction();
-    // A timer sends the reports that no other call has carried.
-    const calls = mock.calls.filter((call) => endpoints.includes(call.this.endpoint))
-      .map((call) => call.arguments[0].name).filter((name) => name !== 'ReportFinished');
-    const [agentVotes, decisions, fsyncs] = (await Promise.all(COUNTERS.map(metric))).map((n, i) => n - before[i]);
-    assert.deepEqual({calls, pg: relays[0].take(), my: relays[1].take(), agentVotes, decisions},
-      {...NOTHING, ...expected});
-    assert(fsyncs >= decisions);
-  };
-}
 
 test('round trips and forced writes', async (t) => {
   const deployment = await deploy(t, {}, {resend_interval_ms: 30_000});

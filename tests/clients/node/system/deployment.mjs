@@ -42,8 +42,8 @@ export function server(program, config) {
 }
 
 /** Starts both for one test, with a client.
- * @type {(t: any, clientOptions?: object, coordinatorSettings?: object) => Promise<any>} */
-export async function deploy(t, clientOptions = {}, coordinatorSettings = {}) {
+ * @type {(t: any, clientOptions?: object, coordinatorSettings?: object, postgresUrl?: string) => Promise<any>} */
+export async function deploy(t, clientOptions = {}, coordinatorSettings = {}, postgresUrl = POSTGRESQL_URL) {
   const ports = await Promise.all([1, 2, 3].map(unreachable));  // A server can still bind them.
   const [listen, page, agentListen] = ports.map(({endpoint}) => endpoint);
   const leader = server('assentd', toml({
@@ -52,7 +52,7 @@ export async function deploy(t, clientOptions = {}, coordinatorSettings = {}) {
   }));
   const agent = server('assent-agent',
     toml({agent_id: 'agent', listen: agentListen, http_listen: '', coordinators: [listen]}) +
-    resource(POSTGRESQL_URL, {name: 'bank_pg', kind: 'postgresql'}) +
+    resource(postgresUrl, {name: 'bank_pg', kind: 'postgresql'}) +
     resource(MARIADB_URL, {name: 'bank_my', kind: 'mysql', identity: 'node'}));
   const client = new Client({...OPTIONS, coordinators: listen, agents: agentListen, ...clientOptions});
   t.after(async () => {
