@@ -33,12 +33,12 @@ async function verifiedSession(t, kind, driver = {connection: new EventEmitter()
     const steps = {...STATEMENTS[kind].steps, commit: ['COMMIT'], rollback: ['UNDO'], position};
     const statements = {...STATEMENTS[kind], abandon: ['ROLLBACK'], begin: ['BEGIN'], mark: `MARK ${appHeld.mark}`};
     return {gtrid, remainingMs: 60_000, onePhase,
-      branches: [{gid: `${gtrid}:db`, kind, statements: {...statements, steps}}]};
+      branches: [{gid: `assent:${gtrid}:db`, kind, statements: {...statements, steps}}]};
   };
   const leader = await coordinator({
     Begin: begin,
     Commit: ({gtrid, next, tickets}) => ({outcome: 'OUTCOME_COMMITTED', next: next && begin(next),
-      pending: [{gid: `${gtrid}:db`, laterEvidence: tickets.length ? '' : EVIDENCE}]}),
+      pending: [{gid: `assent:${gtrid}:db`, laterEvidence: tickets.length ? '' : EVIDENCE}]}),
   });
   const rowsOf = (sql) => {
     if (sql.startsWith('MARK ')) mark = sql.slice(5);

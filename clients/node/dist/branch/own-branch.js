@@ -92,8 +92,9 @@ class OwnBranch {
     #adopt(branch) {
         this.branch = branch;
         this.#sql = new branch_sql_js_1.BranchSql(branch, this.held.driver.family);
-        if (this.#sql.given.mark)
-            this.vote = new own_vote_js_1.OwnVote(this.held.session, branch.gid, this.resource, this.#sql);
+        if (this.#sql.given.mark) {
+            this.vote = new own_vote_js_1.OwnVote(this.held.session, branch.gid, (0, session_js_1.verifierOf)(this.fate.gtrid, this.resource), this.#sql);
+        }
         if (this.serializable)
             this.isolation = 'SERIALIZABLE';
     }

@@ -5,10 +5,11 @@ export declare class OwnVote {
     #private;
     readonly session: Session;
     readonly gid: string;
+    readonly verifier: string;
     readonly sql: BranchSql;
     /** PostgreSQL may have prepared the branch without waiting for its standby. */
     warned: boolean;
-    constructor(session: Session, gid: string, resource: string, sql: BranchSql);
+    constructor(session: Session, gid: string, verifier: string, sql: BranchSql);
     /** Whether a successful check is all that the vote still needs. */
     get needsOnlyCheck(): boolean;
     /** Takes the result of a check that has succeeded. */

@@ -12,27 +12,27 @@ function markAndToken(rows) {
 class OwnVote {
     session;
     gid;
+    verifier;
     sql;
     /** PostgreSQL may have prepared the branch without waiting for its standby. */
     warned = false;
     #mark;
-    #verifier;
     /** Set once the check has succeeded, unless it has refused the vote. */
     #token;
     /** Undefined: the vote needs a position, and has none. */
     #position;
-    constructor(session, gid, resource, sql) {
+    constructor(session, gid, verifier, sql) {
         this.session = session;
         this.gid = gid;
+        this.verifier = verifier;
         this.sql = sql;
         this.#mark = session.mark;
-        this.#verifier = (0, session_js_1.verifierOf)(gid, resource);
         // On MySQL only the position's query checks the mark.
         if (!sql.steps.position && (sql.given.prepareTells || sql.compound))
             this.#position = '';
     }
     /** Whether a successful check is all that the vote still needs. */
-    get needsOnlyCheck() { return this.#position !== undefined && this.session.evidence.has(this.#verifier); }
+    get needsOnlyCheck() { return this.#position !== undefined && this.session.evidence.has(this.verifier); }
     /** Takes the result of a check that has succeeded. */
     readCheck(rows, before) {
         if (!this.sql.given.prepareTells) {
@@ -46,7 +46,7 @@ class OwnVote {
         if (mark !== this.#mark)
             this.#loseMark();
         else if (token === '' && before === 'PREPARE')
-            this.session.evidence.delete(this.#verifier);
+            this.session.evidence.delete(this.verifier);
     }
     readPosition(rows) {
         const [mark, position] = markAndToken(rows);
@@ -58,11 +58,11 @@ class OwnVote {
     /** Keeps the evidence from the agent's vote on this branch. */
     verify(evidence) {
         if (this.#token !== undefined && this.session.mark === this.#mark) {
-            this.session.evidence.set(this.#verifier, evidence);
+            this.session.evidence.set(this.verifier, evidence);
         }
     }
     get ticket() {
-        const [evidence, token, position] = [this.session.evidence.get(this.#verifier), this.#token, this.#position];
+        const [evidence, token, position] = [this.session.evidence.get(this.verifier), this.#token, this.#position];
         if (evidence === undefined || token === undefined || position === undefined || this.warned)
             return undefined;
         return { gid: this.gid, agentIncarnation: 0, evidence: evidence.replace('{}', token), readOnly: false, position };

@@ -5,8 +5,8 @@ export declare function firstValue(rows: unknown): string;
 export declare const idQuery: ({ family }: Driver) => string;
 /** For a connection to MariaDB or MySQL. It asks the server at most once. */
 export declare function leadsToMariadb(driver: Driver, run: (sql: string) => Promise<unknown>): boolean | Promise<boolean>;
-/** Names the cluster's incarnation and the resource whose agent verifies a session. `id` is a gtrid or a gid. */
-export declare const verifierOf: (id: string, resource: string) => string;
+/** Names the cluster's incarnation and the resource whose agent verifies a session. */
+export declare const verifierOf: (gtrid: string, resource: string) => string;
 export declare class Session {
     #private;
     readonly driver: Driver;

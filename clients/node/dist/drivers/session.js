@@ -30,8 +30,8 @@ function leadsToMariadb(driver, run) {
         return found;
     });
 }
-/** Names the cluster's incarnation and the resource whose agent verifies a session. `id` is a gtrid or a gid. */
-const verifierOf = (id, resource) => `${id.split('.', 2).join('.')} ${resource}`;
+/** Names the cluster's incarnation and the resource whose agent verifies a session. */
+const verifierOf = (gtrid, resource) => `${gtrid.split('.', 2).join('.')} ${resource}`;
 exports.verifierOf = verifierOf;
 class Session {
     driver;

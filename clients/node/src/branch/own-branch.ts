@@ -3,7 +3,7 @@
 // outcome is known.
 import {codeOf, driverFailure, hasCondition, hasTransientCause, isDriverTimeout, isNotPrimary, isSessionBusy}
   from '../drivers/driver-errors.js';
-import {firstValue, idQuery, isInTransaction, leadsToMariadb} from '../drivers/session.js';
+import {firstValue, idQuery, isInTransaction, leadsToMariadb, verifierOf} from '../drivers/session.js';
 import type {Phase} from '../generated/database-errors.js';
 import type {Finisher, Ticket} from '../generated/messages.js';
 import {DEADLINE_SLACK_MS} from '../transport/agents.js';
@@ -112,7 +112,9 @@ export class OwnBranch {
   #adopt(branch: Registered): void {
     this.branch = branch;
     this.#sql = new BranchSql(branch, this.held.driver.family);
-    if (this.#sql.given.mark) this.vote = new OwnVote(this.held.session, branch.gid, this.resource, this.#sql);
+    if (this.#sql.given.mark) {
+      this.vote = new OwnVote(this.held.session, branch.gid, verifierOf(this.fate.gtrid, this.resource), this.#sql);
+    }
     if (this.serializable) this.isolation = 'SERIALIZABLE';
   }
 

@@ -1,5 +1,5 @@
 // The vote of a marked session for one of its branches (docs/internals/protocols.md 5.1).
-import {firstValue, verifierOf, type Session} from '../drivers/session.js';
+import {firstValue, type Session} from '../drivers/session.js';
 import type {Ticket} from '../generated/messages.js';
 import type {BranchSql} from './branch-sql.js';
 
@@ -14,21 +14,19 @@ export class OwnVote {
   /** PostgreSQL may have prepared the branch without waiting for its standby. */
   warned = false;
   readonly #mark: string;
-  readonly #verifier: string;
   /** Set once the check has succeeded, unless it has refused the vote. */
   #token: string | undefined;
   /** Undefined: the vote needs a position, and has none. */
   #position: string | undefined;
 
-  constructor(readonly session: Session, readonly gid: string, resource: string, readonly sql: BranchSql) {
+  constructor(readonly session: Session, readonly gid: string, readonly verifier: string, readonly sql: BranchSql) {
     this.#mark = session.mark;
-    this.#verifier = verifierOf(gid, resource);
     // On MySQL only the position's query checks the mark.
     if (!sql.steps.position && (sql.given.prepareTells || sql.compound)) this.#position = '';
   }
 
   /** Whether a successful check is all that the vote still needs. */
-  get needsOnlyCheck(): boolean { return this.#position !== undefined && this.session.evidence.has(this.#verifier); }
+  get needsOnlyCheck(): boolean { return this.#position !== undefined && this.session.evidence.has(this.verifier); }
 
   /** Takes the result of a check that has succeeded. */
   readCheck(rows: unknown, before: 'PREPARE' | 'COMMIT'): void {
@@ -40,7 +38,7 @@ export class OwnVote {
     this.#token = mark === this.#mark && token ? token : undefined;
     if (token === undefined) return;  // The agent must verify this branch, but the mark may be intact.
     if (mark !== this.#mark) this.#loseMark();
-    else if (token === '' && before === 'PREPARE') this.session.evidence.delete(this.#verifier);
+    else if (token === '' && before === 'PREPARE') this.session.evidence.delete(this.verifier);
   }
 
   readPosition(rows: unknown): void {
@@ -52,12 +50,12 @@ export class OwnVote {
   /** Keeps the evidence from the agent's vote on this branch. */
   verify(evidence: string): void {
     if (this.#token !== undefined && this.session.mark === this.#mark) {
-      this.session.evidence.set(this.#verifier, evidence);
+      this.session.evidence.set(this.verifier, evidence);
     }
   }
 
   get ticket(): Ticket | undefined {
-    const [evidence, token, position] = [this.session.evidence.get(this.#verifier), this.#token, this.#position];
+    const [evidence, token, position] = [this.session.evidence.get(this.verifier), this.#token, this.#position];
     if (evidence === undefined || token === undefined || position === undefined || this.warned) return undefined;
     return {gid: this.gid, agentIncarnation: 0, evidence: evidence.replace('{}', token), readOnly: false, position};
   }

@@ -32,8 +32,8 @@ export function leadsToMariadb(driver: Driver, run: (sql: string) => Promise<unk
   });
 }
 
-/** Names the cluster's incarnation and the resource whose agent verifies a session. `id` is a gtrid or a gid. */
-export const verifierOf = (id: string, resource: string): string => `${id.split('.', 2).join('.')} ${resource}`;
+/** Names the cluster's incarnation and the resource whose agent verifies a session. */
+export const verifierOf = (gtrid: string, resource: string): string => `${gtrid.split('.', 2).join('.')} ${resource}`;
 
 export class Session {
   /** Identifies the session in its own votes (docs/internals/protocols.md 5.1). Empty: it does not vote. */
