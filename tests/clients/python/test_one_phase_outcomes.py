@@ -3,6 +3,7 @@ from typing import Any, List, Optional, Sequence
 
 import assent
 import fake
+from assent._drivers.base import Prepared
 from assent.v1 import common_pb2
 from assent.v1 import transaction_service_pb2 as api
 from test_outcomes import AWAY, WithServers, commits_with
@@ -33,6 +34,9 @@ class VotingSession(assent.Session):
     async def tell(self, io: Any, statements: Sequence[str]) -> str:
         self.ran += statements
         return f"{self.session.mark} {statements[0]}"
+
+    async def prepare(self, io: Any, statements: Sequence[str], position: str) -> Prepared:
+        return Prepared(await self.tell(io, statements), "", warned=False)
 
 
 def begin(request: api.BeginRequest, _call: Any) -> api.BeginReply:

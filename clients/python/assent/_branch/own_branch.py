@@ -102,12 +102,19 @@ class OwnBranch:
 
     def offer_vote(self) -> None:
         """Before the leader registers it. A branch that an agent enlists can't vote itself."""
-        if self.driver.votes:
-            self.held.mark, self.held.tells = self.driver.session.mark, self.driver.tells
+        held, driver = self.held, self.driver
+        if driver.votes:
+            held.mark, held.tells = driver.session.mark, driver.tells
+            held.evidence = self.vote.evidence
+            held.positions = bool(held.mark) and driver.reads_positions()
+
+    def withdraw_vote(self) -> None:
+        self.held.mark = self.held.evidence = ""
+        self.held.tells = self.held.positions = False
 
     @property
     def fits_one_phase(self) -> bool:
-        return self.held.tells and self.vote.verified
+        return self.held.tells and bool(self.vote.evidence)
 
     def register(self, branch: Any) -> None:
         """`branch`: a RegisteredBranch or an EnlistReply."""
@@ -192,7 +199,12 @@ class OwnBranch:
             return None
         try:
             await self.driver.before_prepare(self._io)
-            await (self._prepare_and_vote() if self._statements.mark else self._prepare())
+            if not self._statements.mark:
+                await self._prepare()
+            elif self._statements.prepare_tells:
+                await self._prepare_telling()
+            else:
+                await self._prepare_marked_xa()
         except Exception as error:
             return await self._not_prepared("PREPARE", error)
         return None
@@ -201,25 +213,53 @@ class OwnBranch:
         checks = [self._steps.marker_check,
                   self._steps.release_trap if self.driver.commit_guard else ""]
         *first, last = self._combined([*filter(None, checks), *self._statements.prepare])
-        for sql in first + self._xa_checks:
+        await self._send_prepare([*first, *self._xa_checks, last])
+
+    async def _send_prepare(self, statements: Sequence[str]) -> None:
+        """Only the last statement prepares."""
+        for sql in statements[:-1]:
             await self.driver.run(self._io, sql)
         self.state = State.PREPARED
-        await self.driver.run_paused(self._io, last)
+        await self.driver.run_paused(self._io, statements[-1])
 
-    async def _prepare_and_vote(self) -> None:
+    async def _prepare_telling(self) -> None:
         """The statements for a marked session contain all checks."""
-        self.state = State.PREPARED
-        if self._statements.prepare_tells:
-            self.vote.told(await self.driver.tell(self._io, self._statements.prepare[:]))
-            return
+        self.state, position = State.PREPARED, self._steps.position
         try:
-            for sql in self._statements.prepare[:]:
-                await self.driver.run_paused(self._io, sql)
-            self.vote.mark_checked()
+            prepared = await self.driver.prepare(self._io, self._statements.prepare[:], position)
+        except Exception:
+            if position:  # If that statement has failed, it would abort every transaction.
+                self.vote.drop_evidence()
+            raise
+        if not self.vote.told(prepared.told):
+            self.vote.drop_evidence()
+        elif position:
+            self.vote.positioned(prepared.position)
+        if prepared.warned and self.held.positions:
+            self.vote.abstain()
+
+    async def _prepare_marked_xa(self) -> None:
+        try:
+            await self._send_prepare(self._statements.prepare[:])
         except Exception as error:
             refused = _diagnosis(error, Phase.PREPARE).shows(self._steps.other_session_token)
-            if not (refused and await self._prepare_unmarked()):
-                raise
+            if refused and await self._prepare_unmarked():
+                return
+            raise
+        self.vote.prepared()
+        if self._steps.position:
+            await self._read_position()
+        # On MySQL only the position's query checks the mark. Older servers mark only MariaDB.
+        elif not self._steps.prepare_unmarked and self._statements.HasField("steps"):
+            self.vote.abstain()
+
+    async def _read_position(self) -> None:
+        try:
+            self.vote.positioned(await self.driver.read_position(self._io, self._steps.position))
+        except Exception as error:
+            self.vote.abstain()
+            log.info("%s: its connection could not read the position of branch %s, so the agent "
+                     "will vote: %s", self.resource, self.gid, error)
 
     async def _prepare_unmarked(self) -> bool:
         """For a session that has lost its mark unseen. False if it has lost the branch too."""
@@ -256,19 +296,18 @@ class OwnBranch:
         """None: the agent has to vote."""
         if not self.used:
             return common_pb2.Ticket(gid=self.gid, read_only=True) if self.gid else None
-        evidence = self.vote.cast()
-        return common_pb2.Ticket(gid=self.gid, evidence=evidence) if evidence else None
+        return self.vote.cast(self.gid)
 
     async def check_for_one_phase(self) -> bool:
         """Whether ticket() now allows a one-phase commit. Raises what prepare() would return."""
-        if not (self._statements.one_phase_check and self.fits_one_phase):
+        if self._steps.position or not (self._statements.one_phase_check and self.fits_one_phase):
             return False
         try:
             await self.driver.before_prepare(self._io)
             self.vote.told(await self.driver.tell(self._io, [self._statements.one_phase_check]))
         except Exception as error:
             raise await self._not_prepared("the check before COMMIT", error)
-        return self.vote.verified
+        return self.vote.possible
 
     async def commit_locally(self) -> Optional[Aborted]:
         """After GRANTED. The error that it returns does not by itself prove a rollback."""

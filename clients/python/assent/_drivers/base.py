@@ -1,7 +1,7 @@
 """What a branch needs from a connection, whatever its driver."""
 import enum
 from abc import ABC, abstractmethod
-from typing import Any, Callable, Optional, Sequence
+from typing import Any, Callable, NamedTuple, Optional, Sequence
 
 from .._transport.io import Io
 from ..errors import InvalidArgument
@@ -20,6 +20,14 @@ class Status(enum.Enum):
     IDLE = enum.auto()
     OPEN = enum.auto()
     FAILED = enum.auto()
+
+
+class Prepared(NamedTuple):
+    """The results of PostgreSQL's `prepare`. NULL is ""."""
+
+    told: str  # Of its first statement.
+    position: str
+    warned: bool  # The server has sent a notice, or the driver can't tell.
 
 
 def begin_modes(isolation: Optional[str], read_only: Optional[bool],
@@ -46,7 +54,7 @@ class Driver(ABC):
     interruptible = False  # terminate() is safe while a call is running.
     commit_guard = False  # The database itself has to refuse COMMIT.
     votes = True  # Its session may be marked, and then vote for its own branches.
-    tells = False  # It implements tell().
+    tells = False  # It implements tell() and prepare(), and not read_position().
     pauses = False  # run_paused() lets other branches work in the same thread.
     lazy = False  # No first use can bypass the hooks, so the branch may wait for it.
     managed = False  # It was enlisted by a framework integration.
@@ -97,6 +105,18 @@ class Driver(ABC):
 
     async def tell(self, io: Io, statements: Sequence[str]) -> str:
         """Runs the statements, and returns the first field of the first one; "" for NULL."""
+        raise NotImplementedError
+
+    async def prepare(self, io: Io, statements: Sequence[str], position: str) -> Prepared:
+        """Sends the statements, and `position` unless it is empty, as one text."""
+        raise NotImplementedError
+
+    def reads_positions(self) -> bool:
+        """AppHeld.positions."""
+        return False
+
+    async def read_position(self, io: Io, sql: str) -> str:
+        """Returns the statement's value; "" for NULL."""
         raise NotImplementedError
 
     async def run_before_branch(self, io: Io, sql: str) -> None:

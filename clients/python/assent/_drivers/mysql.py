@@ -43,6 +43,14 @@ class Mysql(Driver):
         row, = await self.run(io, "SELECT CONNECTION_ID() + 0")
         return int(first_field(row))
 
+    def reads_positions(self) -> bool:
+        return True
+
+    async def read_position(self, io: Io, sql: str) -> str:
+        rows = await self.run(io, sql)
+        value = first_field(rows[0]) if rows else None
+        return value.decode() if isinstance(value, (bytes, bytearray)) else str(value or "")
+
     def _handshake(self) -> object:
         return self.connection.thread_id(), getattr(self.connection, "salt", None)
 

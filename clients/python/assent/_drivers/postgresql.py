@@ -4,16 +4,17 @@ import re
 import sys
 from abc import abstractmethod
 from contextlib import suppress
-from typing import Any, List, Optional, Sequence, Tuple
+from typing import Any, List, Optional, Sequence, Tuple, Type
 
 from .._transport.io import Io
 from .._values import private
 from ..errors import InvalidArgument
 from ..outcome import BranchCause
 from . import screening
-from .base import Driver, Status, begin_modes, first_field
+from .base import Driver, Prepared, Status, begin_modes, first_field
 from .database_errors import Diagnosis
 from .exemption import exempt
+from .notices import AsyncpgNotices, Notices, Psycopg2Notices, PsycopgNotices
 
 _IDLE, _ACTIVE = 0, 1  # PGTransactionStatusType
 _STATUSES = {_IDLE: Status.IDLE, 2: Status.OPEN, 3: Status.FAILED}
@@ -40,12 +41,37 @@ def _storing_first_field(statements: Sequence[str]) -> Tuple[str, str]:
     return "; ".join([storing, *statements[1:]]), prefix
 
 
+def _appending_to_stored(query: str) -> str:
+    """A statement that adds a line break and the query's value to that setting."""
+    return ("SELECT set_config('assent.told', "
+            f"concat(current_setting('assent.told'), chr(10), ({query})), false)")
+
+
 def _stored(value: Any, prefix: str) -> str:
     return value[len(prefix):] if isinstance(value, str) and value.startswith(prefix) else ""
 
 
 class Postgresql(Driver):
     multi_statement = tells = True
+    _notices: Type[Notices]
+
+    def reads_positions(self) -> bool:
+        return self._notices(self.connection).visible()
+
+    async def prepare(self, io: Io, statements: Sequence[str], position: str) -> Prepared:
+        notices = self._notices(self.connection)
+        with notices.watch():
+            if position:
+                told, value = await self._tell_with_position(io, statements, position)
+            else:
+                told, value = await self.tell(io, statements), ""
+        return Prepared(told, value, warned=notices.possible)
+
+    async def _tell_with_position(self, io: Io, statements: Sequence[str],
+                                  position: str) -> Tuple[str, str]:
+        both = await self.tell(io, [*statements, _appending_to_stored(position)])
+        told, _, value = both.partition("\n")
+        return told, value
 
     async def _identify(self, io: Io, announced: int) -> Optional[int]:
         """`announced`: the process ID in the login message, which a pooler invents."""
@@ -150,6 +176,7 @@ class _Libpq(Postgresql):
 
 class Psycopg2(_Libpq):
     package = "psycopg2"
+    _notices = Psycopg2Notices
 
     def __init__(self, connection: Any) -> None:
         super().__init__(connection)
@@ -219,6 +246,7 @@ class Psycopg2(_Libpq):
 
 class Psycopg(_Libpq):
     package = "psycopg"
+    _notices = PsycopgNotices
 
     def _configured_modes(self) -> str:
         level = self.connection.isolation_level
@@ -229,7 +257,18 @@ class Psycopg(_Libpq):
         return self.connection.execute(sql, prepare=False)
 
     async def tell(self, io: Io, statements: Sequence[str]) -> str:
-        cursor = await self.run(io, "; ".join(statements))
+        return self._value(await self.run(io, "; ".join(statements)))
+
+    async def _tell_with_position(self, io: Io, statements: Sequence[str],
+                                  position: str) -> Tuple[str, str]:
+        cursor = await self.run(io, "; ".join([*statements, position]))
+        told = self._value(cursor)
+        while cursor.nextset():
+            pass
+        return told, self._value(cursor)
+
+    @staticmethod
+    def _value(cursor: Any) -> str:
         return bytes(cursor.pgresult.get_value(0, 0) or b"").decode()
 
     def before_statement(self, cursor: Any, sql: str) -> None:
@@ -263,6 +302,7 @@ class AsyncPsycopg(Psycopg):
 class Asyncpg(Postgresql):
     package = "asyncpg"
     asynchronous = interruptible = True
+    _notices = AsyncpgNotices
 
     def __init__(self, connection: Any) -> None:
         super().__init__(private.ASYNCPG_PROXIED.find(connection, connection))

@@ -15,7 +15,8 @@ class SessionState:
         self.handshake: object = None  # Changes when the driver reconnects.
         self.mark = uuid.uuid4().hex  # Empty if the session no longer tries to vote itself.
         self.marked = False
-        self.evidence: Dict[Hashable, str] = {}  # By client and resource, once it is verified.
+        # By client and resource, once it is verified. Each mark has its own dictionary.
+        self.evidence: Dict[Hashable, str] = {}
         self.opened_with_hooks = False  # None of its methods can have been bound without them.
         self.exposed = False  # The application has obtained the handle of its C library.
         self._identified_at = 0.0
@@ -40,9 +41,9 @@ class SessionState:
 
     def lose_mark(self, permanently: bool = False) -> None:
         self._losses += _LOSSES_MAX if permanently else 1
+        self.evidence = {}
         self.mark = uuid.uuid4().hex if self._losses < _LOSSES_MAX else ""
         self.marked = False
-        self.evidence.clear()
 
     def note_vote(self) -> None:
         self._losses = 0

@@ -30,9 +30,11 @@ class Beginning:
         self._recurs = False
         self._kind: Optional[Hashable] = None  # None: it can't be begun ahead.
         if not (options.client_key or options.traceparent or options.snapshot or promotion):
+            # Evidence is left out: it may change at any commit, and lasts no longer than its mark.
             self._kind = (options.timeout, options.label, options.protocol, one_phase,
                           options.isolation, *options.resources,
-                          *[(one.resource, one.held.connection_id, one.held.mark) for one in own])
+                          *[(one.resource, one.held.connection_id, one.held.mark,
+                             one.held.positions) for one in own])
 
     async def obtain(self, coordinators: Coordinators) -> api.BeginReply:
         reply = None

@@ -314,7 +314,8 @@ class Unit(scope.Scope):
             # Only an agent can check a role.
             branch = None if role else await self._add_branch(own, registration)
             if branch is None:
-                own.held.mark, own.held.tells, own.held.finisher = "", False, self.finisher
+                own.withdraw_vote()
+                own.held.finisher = self.finisher
                 branch = await registration.enlist(own, role)
             self.shared.kinds.note(own.resource, branch.kind)
             self.check_open()

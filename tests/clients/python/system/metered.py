@@ -72,7 +72,7 @@ class MeteredTest(EntriesTest):
                 self.servers.metric("assent_link_messages_total", '"prepare"')]
 
     @contextmanager
-    def costs(self, calls: str, pg: Any = "", my: Any = "", *, decisions: int,
+    def costs(self, calls: Any, pg: Any = "", my: Any = "", *, decisions: int,
               agent_votes: int = 0) -> Iterator[None]:
         """Each prepare, commit and local-commit is a forced write of its database. `decisions` are
         the forced writes of the log that a commit waits for; lazy records depend on timers."""
@@ -93,3 +93,12 @@ class MeteredTest(EntriesTest):
             return self.calls == ["Commit(WANTED)"]
 
         wait_until("a transaction commits in one phase", reached)
+
+    def reach_own_votes(self, write: Callable[[], object], calls: str = "Commit") -> None:
+        def reached() -> bool:
+            votes = self._server_counts()[1]
+            self.calls.clear()
+            write()
+            return " ".join(self.calls) == calls and self._server_counts()[1] == votes
+
+        wait_until("the session votes for itself", reached)

@@ -1,4 +1,4 @@
-"""A hot standby of the test cluster's PostgreSQL, with the rows that exist when it starts."""
+"""Standbys of the test cluster's PostgreSQL."""
 import os
 import shutil
 import signal
@@ -21,7 +21,8 @@ _INHERITED = ("SELECT '--' || name || '=' || setting FROM pg_settings WHERE name
 
 @contextmanager
 def standby() -> Iterator[str]:
-    """Yields the directory of its socket. The user, database and port are the primary's."""
+    """A hot standby, with the rows that exist when it starts. Yields the directory of its socket.
+    The user, database and port are the primary's."""
     url = shared().postgresql
     with closing(shared().connect_postgresql()) as primary:
         programs, = execute(primary, "SELECT setting FROM pg_config WHERE name = 'BINDIR'")
@@ -47,3 +48,27 @@ def standby() -> Iterator[str]:
             finally:
                 server.send_signal(signal.SIGQUIT)
                 server.wait(HANG_TIMEOUT)
+
+
+@contextmanager
+def synchronous_standby() -> Iterator["subprocess.Popen[bytes]"]:
+    """Commits wait for the process that it yields, which only receives the log."""
+    with closing(shared().connect_postgresql()) as primary, TemporaryDirectory() as directory:
+        def configure(names: str, state: str) -> None:
+            execute(primary, f"ALTER SYSTEM SET synchronous_standby_names = '{names}'")
+            execute(primary, "SELECT pg_reload_conf()")
+            wait_until(f"the standby is {state}", lambda: state in execute(
+                primary, "SELECT sync_state FROM pg_stat_replication"))
+
+        primary.autocommit = True
+        programs, = execute(primary, "SELECT setting FROM pg_config WHERE name = 'BINDIR'")
+        with subprocess.Popen(["setpriv", "--pdeathsig", "KILL", f"{programs}/pg_receivewal", "-d",
+                               shared().postgresql, "-D", directory, "--synchronous"]) as receiver:
+            try:
+                configure("pg_receivewal", "sync")
+                yield receiver
+            finally:
+                try:
+                    configure("", "async")
+                finally:
+                    receiver.kill()

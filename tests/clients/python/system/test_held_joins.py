@@ -26,6 +26,7 @@ from django.db.utils import load_backend
 from entries import SESSION_ID, execute, insert, require
 from metered import TWO_PHASES, WRITE, MeteredTest
 from sqlalchemy.orm import Session
+from standby import synchronous_standby
 
 PG, MY = RESOURCES = "bank_pg", "bank_my"
 ALIASES = {PG: "default", MY: "stock"}
@@ -157,6 +158,12 @@ class Shared:
                 self.settle()
             self.assertEqual(self.logins(), logins)
             self.assert_kept("a b c", "a b c")
+
+        def test_steady_state_with_a_synchronous_standby(self) -> None:
+            with synchronous_standby():
+                self.reach_own_votes(lambda: self.commit(PG), JOIN)
+                with self.costs(JOIN, self.join_trips[PG], decisions=1):
+                    self.commit(PG)
 
         def test_thread_keeps_its_postgresql_session(self) -> None:
             database = connections["default"]

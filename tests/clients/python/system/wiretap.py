@@ -10,7 +10,8 @@ _NAMES = ((b"PREPARE TRANSACTION", "prepare"), (b"XA PREPARE", "prepare"),
           (b"COMMIT PREPARED", "commit"), (b"XA COMMIT", "commit"), (b"; COMMIT", "local-commit"),
           (b"pg_current_xact_id", "check"), (b"SAVEPOINT", "savepoint"), (b"ROLLBACK", "rollback"),
           (b"BEGIN", "begin"), (b"XA START", "begin"), (b"XA END", "end"), (b"INSERT", "insert"),
-          (b"assent.mark", "mark"), (b"assent_mark", "mark"), (b"not the primary", "primary"),
+          (b"SELECT IF(@assent_mark", "position"), (b"assent.mark", "mark"),
+          (b"assent_mark", "mark"), (b"not the primary", "primary"),
           (b"CONNECTION_ID", "id"), (b"pg_backend_pid", "id"), (b"IS DISTINCT FROM", "check"),
           (b"", "other"))
 
