@@ -7,7 +7,7 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing
 from types import SimpleNamespace
 from typing import Any, Callable, List
-from unittest import mock, skipUnless
+from unittest import mock
 
 import assent
 import psycopg2
@@ -20,6 +20,7 @@ from test_held_joins import PROMOTED, running_loop
 
 WAITING = ("SELECT pid FROM pg_stat_activity WHERE wait_event = 'SyncRep' AND "
            "query LIKE '%PREPARE TRANSACTION%'")
+MYSQL = "ASSENT_TEST_MYSQL" in os.environ
 Write = Callable[[], object]
 
 
@@ -147,12 +148,13 @@ class SynchronousStandby(Votes):
             write()
 
 
-@skipUnless("ASSENT_TEST_MYSQL" in os.environ, "MariaDB needs no position")
 class Mysql(Votes):
+    """MariaDB has no replica here, so it needs no position."""
+
     def check(self, write: Write) -> None:
         self.reach_own_votes(write)
-        with self.costs("Commit", my="begin insert end primary prepare position primary commit",
-                        decisions=1):
+        trips = "begin insert end primary prepare position primary commit" if MYSQL else TWO_PHASES
+        with self.costs("Commit", my=trips, decisions=1):
             write()
 
     def test_pymysql(self) -> None:
@@ -166,8 +168,9 @@ class Mysql(Votes):
         self.check(write)
 
     def test_mysqlclient(self) -> None:
+        options = {"ssl_mode": "DISABLED"} if MYSQL else {}
         self.check(self.blocking("bank_my", require("MySQLdb").connect(**self.my_options,
-                                                                       ssl_mode="DISABLED")))
+                                                                       **options)))
 
     def test_connector(self) -> None:
         self.check(self.blocking("bank_my", require("mysql.connector").connect(
