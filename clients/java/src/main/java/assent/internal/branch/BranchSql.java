@@ -12,6 +12,7 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.SQLTransactionRollbackException;
 import java.sql.Statement;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;
@@ -21,6 +22,9 @@ abstract sealed class BranchSql permits PostgresqlBranchSql, XaBranchSql {
   static final String IN_TRANSACTION =
       "the connection is already in a transaction: commit it or roll it back first";
 
+  /** The first values of a text's first and last result sets, and whether PostgreSQL warned. */
+  record Answer(String first, String last, boolean warned) {}
+
   final Lease lease;
   final Session session;
   volatile String gid = "";
@@ -28,8 +32,12 @@ abstract sealed class BranchSql permits PostgresqlBranchSql, XaBranchSql {
   BranchSteps steps = BranchSteps.getDefaultInstance();
   /** From the moment that it is set, the branch may be prepared. */
   volatile boolean prepareSent;
-  /** Set once the session has shown its mark: its part of the evidence. */
+  /** Whether the session may keep the evidence of the agent's vote for this branch. */
+  boolean verifiable;
+  /** The session's part of the evidence. Null unless it may vote for this branch. */
   String voteToken;
+  /** For Ticket.position. */
+  String position = "";
   /** The application has ended the transaction on the connection, unseen by the guard. */
   volatile boolean escaped;
   private volatile Integer previousIsolation; // Null if it is unchanged.
@@ -120,6 +128,19 @@ abstract sealed class BranchSql permits PostgresqlBranchSql, XaBranchSql {
 
   abstract void prepare() throws SQLException;
 
+  /** Whether {@link #prepare} has to run BranchSteps.position. */
+  final boolean readsPosition() {
+    return !steps.getPosition().isEmpty() && session.mayVote();
+  }
+
+  /** Takes the result of BranchSteps.position. Returns whether the session has its mark. */
+  final boolean takePosition(String value) {
+    String token = session.tokenOf(value);
+    position = Objects.toString(token, "");
+    verifiable &= token != null;
+    return token != null;
+  }
+
   /** Cleans up after a failed {@link #prepare}, and returns its cause. */
   abstract BranchCause prepareFailed(Exception error);
 
@@ -137,25 +158,24 @@ abstract sealed class BranchSql permits PostgresqlBranchSql, XaBranchSql {
 
   /** Returns the first value of the first result set; empty for NULL or no row. */
   final String run(String sql) throws SQLException {
-    return run(sql, false);
+    return query(sql).first();
   }
 
-  /** With {@code last}, the value is that of the last result set. */
-  final String run(String sql, boolean last) throws SQLException {
-    String value = "";
+  final Answer query(String sql) throws SQLException {
+    List<String> values = new ArrayList<>();
     try (Statement statement = lease.connection().createStatement()) {
       statement.setEscapeProcessing(false);
-      for (boolean rows = statement.execute(sql); rows || statement.getUpdateCount() >= 0;
-          rows = statement.getMoreResults()) {
+      boolean rows = statement.execute(sql);
+      // pgJDBC has added every notice by now. The other drivers would query the server.
+      boolean warned = lease.driver().isPostgresql() && statement.getWarnings() != null;
+      for (; rows || statement.getUpdateCount() >= 0; rows = statement.getMoreResults()) {
         if (rows) {
           ResultSet result = statement.getResultSet();
-          value = result.next() ? Objects.toString(result.getString(1), "") : "";
-          if (!last) {
-            break;
-          }
+          values.add(result.next() ? Objects.toString(result.getString(1), "") : "");
         }
       }
-      return value;
+      return values.isEmpty() ? new Answer("", "", warned)
+          : new Answer(values.get(0), values.get(values.size() - 1), warned);
     }
   }
 

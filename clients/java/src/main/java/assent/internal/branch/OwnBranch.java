@@ -150,12 +150,16 @@ public final class OwnBranch {
     if (local != null) {
       held.setPromoted(true).setLocalName(local.name());
     }
-    return (votes && markLasts ? held.setMark(session.mark()).setTells(tells).setPlans(tells)
-        : held).build();
+    if (votes && markLasts && !session.mark().isEmpty()) {
+      held.setMark(session.mark()).setEvidence(session.evidence()).setPositions(true)
+          .setTells(tells).setPlans(tells);
+    }
+    return held.build();
   }
 
+  /** Only a prepared branch has a position. */
   public boolean mayCommitInOnePhase() {
-    return sql instanceof PostgresqlBranchSql && session.mayVote();
+    return sql instanceof PostgresqlBranchSql && session.mayVote() && !session.needsPosition();
   }
 
   /** Takes the coordinator's or the agent's reply. */
@@ -173,6 +177,7 @@ public final class OwnBranch {
     sql.steps = statements.hasSteps() ? statements.getSteps()
         : FallbackSteps.of(statements, lease.driver().isPostgresql(), newGid, session.mark());
     sql.gid = newGid;
+    session.setNeedsPosition(!sql.steps.getPosition().isEmpty());
   }
 
   /** Begins the registered branch. */
@@ -321,13 +326,18 @@ public final class OwnBranch {
     if (!used) {
       return sql.gid.isEmpty() ? null : ticket.setReadOnly(true).build();
     }
+    return mayVote()
+        ? ticket.setEvidence(session.vote(sql.voteToken)).setPosition(sql.position).build() : null;
+  }
+
+  private boolean mayVote() {
     return sql.voteToken != null && session.mayVote()
-        ? ticket.setEvidence(session.vote(sql.voteToken)).build() : null;
+        && (sql.steps.getPosition().isEmpty() || !sql.position.isEmpty());
   }
 
   /** The agent has voted for this branch. Its evidence serves the session's later votes. */
   public void verify(String laterEvidence) {
-    if (state == State.PREPARED && sql.voteToken != null && !laterEvidence.isEmpty()) {
+    if (state == State.PREPARED && sql.verifiable && !laterEvidence.isEmpty()) {
       session.verify(laterEvidence);
     }
   }
@@ -343,7 +353,7 @@ public final class OwnBranch {
       notPrepared("the check before COMMIT", e);
       throw guard.failure(false);
     }
-    return session.mayVote();
+    return mayVote();
   }
 
   /**

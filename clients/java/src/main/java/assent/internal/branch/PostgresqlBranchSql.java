@@ -78,7 +78,7 @@ final class PostgresqlBranchSql extends BranchSql {
   @Override
   void promote() throws SQLException {
     markPending = checkAndMark();
-    String identity = run(String.join("; ", steps.getPromoteList()), true);
+    String identity = query(String.join("; ", steps.getPromoteList())).last();
     if (identity.isEmpty()) {
       throw new SQLException("the steps of the promotion did not identify the transaction");
     }
@@ -135,10 +135,7 @@ final class PostgresqlBranchSql extends BranchSql {
     List<String> sql = beforeEnd();
     prepareSent = true;
     if (statements.getPrepareTells()) {
-      vote(sql, statements.getPrepareList(), steps.getPrepareCheckPlan());
-      if (markPending && voteToken != null) {
-        session.noteMarked();
-      }
+      prepareAndVote(sql);
       return;
     }
     if (marked) {
@@ -148,23 +145,57 @@ final class PostgresqlBranchSql extends BranchSql {
     runAll(sql);
   }
 
+  private void prepareAndVote(List<String> before) throws SQLException {
+    List<String> sql = new ArrayList<>(statements.getPrepareList());
+    boolean withPosition = readsPosition();
+    if (withPosition) {
+      sql.add(steps.getPosition());
+    }
+    Answer answer;
+    try {
+      answer = runChecked(before, sql, steps.getPrepareCheckPlan());
+    } catch (SQLException e) {
+      if (withPosition) { // The driver hides which statement failed. It must not abort each branch.
+        session.dropEvidence();
+      }
+      throw e;
+    }
+    boolean hasMark = takeToken(answer.first());
+    verifiable = voteToken != null;
+    if (!hasMark || withPosition && !takePosition(answer.last())) {
+      loseMark();
+    } else if (markPending) {
+      session.noteMarked();
+    }
+    if (!verifiable) {
+      session.dropEvidence();
+    }
+    if (answer.warned()) { // The wait for a synchronous standby may have been cancelled.
+      voteToken = null;
+    }
+  }
+
   /** Runs BranchStatements.one_phase_check. */
   void checkForOnePhase() throws SQLException {
-    vote(beforeEnd(), List.of(statements.getOnePhaseCheck()), steps.getOnePhaseCheckPlan());
+    if (!takeToken(runChecked(beforeEnd(), List.of(statements.getOnePhaseCheck()),
+        steps.getOnePhaseCheckPlan()).first())) {
+      loseMark();
+    }
   }
 
   /** The first statement of {@code sql} is the check, which returns the mark and the token. */
-  private void vote(List<String> before, List<String> sql, String plan) throws SQLException {
+  private Answer runChecked(List<String> before, List<String> sql, String plan)
+      throws SQLException {
     before.add(session.mayVote() && lease.driver().allowsSqlPlans()
         ? session.plans().sqlFor(sql.get(0), plan, gid) : sql.get(0));
     before.addAll(sql.subList(1, sql.size()));
     try {
-      told(run(String.join("; ", before)));
+      return query(String.join("; ", before));
     } catch (SQLException e) {
       if (!session.plans().noteMiss(e)) {
         throw e;
       }
-      told(run(CheckPlans.UNDO + "; " + String.join("; ", sql)));
+      return query(CheckPlans.UNDO + "; " + String.join("; ", sql));
     }
   }
 
@@ -179,11 +210,15 @@ final class PostgresqlBranchSql extends BranchSql {
     return sql;
   }
 
-  private void told(String value) {
-    String prefix = session.mark() + " ";
-    voteToken = prefix.length() > 1 && value.startsWith(prefix) ? value.substring(prefix.length())
-        : null;
-    if (voteToken == null && session.isMarked()) {
+  /** Takes the result of the check. Returns whether the session has its mark. */
+  private boolean takeToken(String value) {
+    String token = session.tokenOf(value);
+    voteToken = token == null || token.isEmpty() ? null : token;
+    return token != null;
+  }
+
+  private void loseMark() {
+    if (session.isMarked()) {
       session.loseMark(false);
     }
   }

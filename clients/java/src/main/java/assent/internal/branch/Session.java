@@ -24,6 +24,7 @@ final class Session {
   private String mark = newMark();
   private boolean marked;
   private String evidence = "";
+  private boolean needsPosition;
   private int losses;
   private long checkedAt;
   private int checkedGeneration = -1;
@@ -98,6 +99,31 @@ final class Session {
 
   void verify(String laterEvidence) {
     evidence = laterEvidence;
+  }
+
+  /** Empty unless {@link #mayVote}. */
+  String evidence() {
+    return evidence;
+  }
+
+  /** It keeps its mark, and an agent has to verify it again. */
+  void dropEvidence() {
+    evidence = "";
+  }
+
+  /** Whether its latest branch had BranchSteps.position. */
+  boolean needsPosition() {
+    return needsPosition;
+  }
+
+  void setNeedsPosition(boolean value) {
+    needsPosition = value;
+  }
+
+  /** The token of a value "MARK TOKEN", which may be empty. Null without this session's mark. */
+  String tokenOf(String value) {
+    return !mark.isEmpty() && value.startsWith(mark + " ") ? value.substring(mark.length() + 1)
+        : null;
   }
 
   /** The evidence for a ticket. */

@@ -4,6 +4,7 @@ import assent.BranchCause;
 import assent.internal.drivers.DatabaseErrors;
 import assent.internal.generated.ErrorTable.Condition;
 import assent.internal.generated.ErrorTable.Phase;
+import assent.internal.transport.Background;
 import java.sql.SQLException;
 import java.util.List;
 
@@ -105,16 +106,32 @@ final class XaBranchSql extends BranchSql {
   void prepare() throws SQLException {
     checkStillOpen();
     List<String> prepare = statements.getPrepareList();
-    if (!statements.getMark().isEmpty()) { // One statement, which contains all checks.
-      prepareSent = true;
-      runAll(prepare);
-      voteToken = "";
-      return;
-    }
+    boolean hasMark = !statements.getMark().isEmpty();
     runAll(prepare.subList(0, prepare.size() - 1));
-    checkPrimary();
+    if (!hasMark) { // Otherwise `prepare` contains this check.
+      checkPrimary();
+    }
     prepareSent = true;
     run(prepare.get(prepare.size() - 1));
+    verifiable = hasMark;
+    // MariaDB's single statement checks the mark. On MySQL only the position's query does.
+    if (hasMark && (readsPosition() ? readPosition() : prepare.size() == 1)) {
+      voteToken = "";
+    }
+  }
+
+  /** Returns whether the session has shown its mark. The branch is prepared in any case. */
+  private boolean readPosition() {
+    try {
+      if (takePosition(run(steps.getPosition()))) {
+        return true;
+      }
+      session.reset();
+    } catch (SQLException | RuntimeException e) {
+      Background.LOG.log(System.Logger.Level.INFO, lease.source().resource() + ": the agent votes "
+          + "for branch " + gid + ", because its position could not be read: " + e);
+    }
+    return false;
   }
 
   @Override
