@@ -33,6 +33,7 @@ public final class Enlistments {
   final ReentrantLock lock = new ReentrantLock();
   private volatile Supplier<Modes> modes = () -> Modes.UNCHANGED;
   private UsageHistory.Start start;
+  private OwnBranch promoter; // Its first statement promotes the unit.
   private boolean sealed;
 
   Enlistments(Unit unit) {
@@ -102,6 +103,7 @@ public final class Enlistments {
       if (branch.isWaiting() && unit.keepsNextConnectionLocal()) {
         branch.beginUnpromoted();
       } else if (branch.isWaiting() && unit.isLocalFirst()) {
+        promoter = branch;
         unit.ensureBegun();
         begin(branch);
       } else if (branch.isWaiting()) {
@@ -182,6 +184,10 @@ public final class Enlistments {
         lent.remove(branch);
       }
     }
+    beginRegistered(branch);
+  }
+
+  private static void beginRegistered(OwnBranch branch) {
     if (branch.isLocal()) {
       branch.promote();
     } else {
@@ -194,6 +200,13 @@ public final class Enlistments {
     return branches.stream().filter(branch -> branch.isLocal() ? !branch.isKeptReadOnly()
         : branch.isWaiting() && !(unit.isLocalFirst() && branch.lease().asksForReadOnly()))
         .toList();
+  }
+
+  /** After Begin: promotes the local transaction, and meanwhile begins the branch that needs it. */
+  void promote(List<OwnBranch> registered) {
+    unit.cluster.background.together(
+        registered.stream().filter(branch -> branch.isLocal() || branch == promoter).toList(),
+        Enlistments::beginRegistered);
   }
 
   List<OwnBranch> all() {

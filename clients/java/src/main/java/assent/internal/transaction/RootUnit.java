@@ -122,7 +122,7 @@ public class RootUnit extends Unit {
       RegisteredBranch branch = reply.getBranches(planned + i);
       taken.get(i).register(branch.getGid(), branch.getKind(), branch.getStatements());
     }
-    taken.stream().filter(OwnBranch::isLocal).forEach(OwnBranch::promote);
+    own.promote(taken);
   }
 
   @Override

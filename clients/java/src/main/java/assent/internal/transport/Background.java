@@ -64,7 +64,7 @@ public final class Background implements AutoCloseable {
       steps.add(CompletableFuture.runAsync(() -> step.accept(item),
           i == 0 ? Runnable::run : this::startOrRun));
     }
-    CompletableFuture.allOf(steps.toArray(CompletableFuture<?>[]::new)).join();
+    await(CompletableFuture.allOf(steps.toArray(CompletableFuture<?>[]::new)));
   }
 
   /**
@@ -76,8 +76,13 @@ public final class Background implements AutoCloseable {
       task.run();
       return;
     }
+    await(CompletableFuture.runAsync(task, this::startOrRun));
+  }
+
+  /** Throws the task's own error. */
+  private static void await(CompletableFuture<Void> task) {
     try {
-      CompletableFuture.runAsync(task, this::startOrRun).join();
+      task.join();
     } catch (CompletionException e) {
       if (e.getCause() instanceof Error error) {
         throw error;
