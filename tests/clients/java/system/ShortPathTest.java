@@ -65,8 +65,8 @@ final class ShortPathTest extends Bank {
   void promotedTransactionNeedsNoAgent() throws Exception {
     connect(options().localFirst(true).promotionTimeout(HANG));
     // The promotion takes the place of the tag.
-    assertReaches(List.of(4, 4, 2, 0), () -> roundTrips(pg, my));
-    assertReaches(List.of(List.of("Begin", "AddBranch", "Commit"), 0), () -> callsOf(tx -> {
+    assertReaches(List.of(4, 4, 1, 0), () -> roundTrips(pg, my));
+    assertReaches(List.of(List.of("AddBranch", "Commit"), 0), () -> callsOf(tx -> {
       run(pg, insert("r" + serial));
       tx.gtrid();
       run(my, insert("r" + serial++));

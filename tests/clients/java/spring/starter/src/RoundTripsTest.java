@@ -84,8 +84,8 @@ final class RoundTripsTest {
   }
 
   @Test
-  void sevenAreSequentialIfPostgresqlIsFirst() {
-    assertReaches(List.of(4, 4, List.of("Begin", "Commit")), true);
+  void sixAreSequentialIfPostgresqlIsFirst() {
+    assertReaches(List.of(4, 4, List.of("Commit")), true);
     assertOverlaps(true, "XA START");
   }
 

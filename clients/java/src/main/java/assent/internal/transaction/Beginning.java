@@ -48,14 +48,18 @@ final class Beginning {
     List<Object> traits = new ArrayList<>(List.of(options.label(), options.timeout(),
         options.protocol(), options.resources(), isolation, onePhase));
     options.resources().forEach(name -> builder.addBranchesBuilder().setResource(name));
+    // A promotion asks for the rest of its timeout, and a local name belongs to one transaction.
+    boolean unique = promotes && !options.timeout().isZero();
     for (OwnBranch branch : own) {
       AppHeld held = branch.describe(Finisher.FINISHER_APP, true);
       builder.addBranchesBuilder().setResource(branch.resource()).setAppHeld(held);
-      traits.addAll(List.of(branch.resource(), held.getConnectionId(), held.getMark()));
+      traits.addAll(List.of(branch.resource(), held.getConnectionId(), held.getMark(),
+          held.getPromoted()));
+      unique |= !held.getLocalName().isEmpty();
     }
     request = builder.build();
     trace = new Trace(options.traceparent());
-    kind = options.key().isEmpty() && options.traceparent().isEmpty() && !isSnapshot() && !promotes
+    kind = options.key().isEmpty() && options.traceparent().isEmpty() && !isSnapshot() && !unique
         ? traits : null;
   }
 
