@@ -75,7 +75,7 @@ class System(unittest.TestCase):
         self.assertEqual(ran.returncode, 0)
 
     def test_on_databases(self) -> None:
-        skipped = "Policy|VirtualThread"
+        skipped = "Policy|Standby|VirtualThread"
         if "ASSENT_TEST_MYSQL" in os.environ:  # ShortPathTest counts on MariaDB's own votes.
             skipped += "|ShortPath|Trace|Filter"
         self.junit(f"(?!{skipped}).*Test", servers())
@@ -85,6 +85,10 @@ class System(unittest.TestCase):
         if not java:
             self.skipTest("/usr/lib/jvm has no Java 21 or later")
         self.junit("VirtualThreadTest", {**servers(), "ASSENT_JAVA": str(java)})
+
+    def test_with_a_synchronous_standby(self) -> None:
+        """It runs last, because the agents need some time to notice that the standby is gone."""
+        self.junit("StandbyTest", servers())
 
     def test_under_a_policy(self) -> None:
         with Testbed(policy()) as bed:

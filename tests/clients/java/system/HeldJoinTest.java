@@ -29,7 +29,6 @@ import java.util.logging.Logger;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.DisabledIfEnvironmentVariable;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -113,13 +112,15 @@ final class HeldJoinTest extends Bank {
 
   @ParameterizedTest
   @ValueSource(strings = {PG, MY})
-  @DisabledIfEnvironmentVariable(named = "ASSENT_TEST_MYSQL", matches = ".*",
-      disabledReason = "an agent verifies every branch on MySQL")
   void steadyStateNeedsFiveCallsAndNoAgent(String resource) throws Exception {
-    // BEGIN with the tag or XA START, the statement, PREPARE and COMMIT.
+    int roundTrips = 4; // BEGIN with the tag or XA START, the statement, PREPARE and COMMIT.
+    if (resource.equals(MY) && System.getenv("ASSENT_TEST_MYSQL") != null) {
+      // XA END, the position, and two checks for the primary. Connector/J also leaves autocommit.
+      roundTrips += System.getenv("MARIADB_URL").startsWith("mysql:") ? 6 : 4;
+    }
     assertReaches(List.of(
-        List.of("StartJoin", "AddBranch", "FinishJoin", "AwaitJoin", "ReportFinished"), 0, 4),
-        () -> costOfAJoin(resource));
+        List.of("StartJoin", "AddBranch", "FinishJoin", "AwaitJoin", "ReportFinished"), 0,
+        roundTrips), () -> costOfAJoin(resource));
     assertEquals(List.of(serial + ""), observe(resource, "SELECT count(*) FROM kept"));
   }
 

@@ -10,6 +10,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
 
 /** Forwards TCP connections to a server of the test, counts requests, and injects faults. */
 final class Relay implements AutoCloseable {
@@ -19,6 +20,7 @@ final class Relay implements AutoCloseable {
   }
 
   private static final int FRAME_HEADER_BYTES = 13;
+  private static final int REPLIES_KEPT_BYTES = 1 << 14;
   private static final char DIRECT = 0xA5;
   /** The calls on a direct connection, by their first byte: the tag of a field of ClientCall. */
   private static final Map<Character, String> CALLS = Map.of('\022', "Begin", '\032', "Commit",
@@ -29,6 +31,7 @@ final class Relay implements AutoCloseable {
   private final ServerSocket listener = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
   private final List<Socket> sockets = new CopyOnWriteArrayList<>();
   private final List<String> requests = new CopyOnWriteArrayList<>();
+  private final AtomicReference<String> replies = new AtomicReference<>("");
   private final Map<String, Hook> hooks = new ConcurrentHashMap<>();
   private final AtomicInteger directRoundTrips = new AtomicInteger();
   private volatile boolean losesReplies;
@@ -67,6 +70,16 @@ final class Relay implements AutoCloseable {
   List<String> takeCalls() {
     return takeRequests().stream().filter(text -> text.length() != FRAME_HEADER_BYTES)
         .map(Relay::callOf).toList();
+  }
+
+  /** Whether {@link #takeCalls} would return this call. */
+  boolean hasReceived(String call) {
+    return requests.stream().map(Relay::callOf).anyMatch(call::equals);
+  }
+
+  /** The replies since the last call, or their end if they are long. */
+  String takeReplies() {
+    return replies.getAndSet("");
   }
 
   private static String callOf(String text) {
@@ -150,6 +163,8 @@ final class Relay implements AutoCloseable {
     byte[] buffer = new byte[1 << 16];
     try (from; to) {
       for (int size; (size = from.getInputStream().read(buffer)) > 0 && !cut.get();) {
+        replies.accumulateAndGet(new String(buffer, 0, size, StandardCharsets.ISO_8859_1),
+            (old, text) -> old.substring(Math.max(old.length() - REPLIES_KEPT_BYTES, 0)) + text);
         awaitsReply.set(false);
         if (!losesReplies) {
           to.getOutputStream().write(buffer, 0, size);
