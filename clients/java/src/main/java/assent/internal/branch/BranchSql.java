@@ -128,6 +128,12 @@ abstract sealed class BranchSql permits PostgresqlBranchSql, XaBranchSql {
 
   abstract void prepare() throws SQLException;
 
+  /** After {@link #prepare}, or the check for a one-phase commit. */
+  final boolean mayVote() {
+    return voteToken != null && session.mayVote()
+        && (steps.getPosition().isEmpty() || !position.isEmpty());
+  }
+
   /** Whether {@link #prepare} has to run BranchSteps.position. */
   final boolean readsPosition() {
     return !steps.getPosition().isEmpty() && session.mayVote();

@@ -150,11 +150,8 @@ public final class OwnBranch {
     if (local != null) {
       held.setPromoted(true).setLocalName(local.name());
     }
-    if (votes && markLasts && !session.mark().isEmpty()) {
-      held.setMark(session.mark()).setEvidence(session.evidence()).setPositions(true)
-          .setTells(tells).setPlans(tells);
-    }
-    return held.build();
+    return (votes && markLasts ? session.addMark(held).setTells(tells).setPlans(tells) : held)
+        .build();
   }
 
   /** Only a prepared branch has a position. */
@@ -326,13 +323,8 @@ public final class OwnBranch {
     if (!used) {
       return sql.gid.isEmpty() ? null : ticket.setReadOnly(true).build();
     }
-    return mayVote()
+    return sql.mayVote()
         ? ticket.setEvidence(session.vote(sql.voteToken)).setPosition(sql.position).build() : null;
-  }
-
-  private boolean mayVote() {
-    return sql.voteToken != null && session.mayVote()
-        && (sql.steps.getPosition().isEmpty() || !sql.position.isEmpty());
   }
 
   /** The agent has voted for this branch. Its evidence serves the session's later votes. */
@@ -353,7 +345,7 @@ public final class OwnBranch {
       notPrepared("the check before COMMIT", e);
       throw guard.failure(false);
     }
-    return mayVote();
+    return sql.mayVote();
   }
 
   /**

@@ -63,6 +63,11 @@ final class Session {
         .setAgeMs((int) Math.min(ageMs, Integer.MAX_VALUE));
   }
 
+  /** Requests own votes, unless the session no longer tries. */
+  AppHeld.Builder addMark(AppHeld.Builder held) {
+    return held.setMark(mark).setEvidence(evidence).setPositions(!mark.isEmpty());
+  }
+
   /** The session was reset or replaced. */
   void reset() {
     connectionId = "";
@@ -99,11 +104,6 @@ final class Session {
 
   void verify(String laterEvidence) {
     evidence = laterEvidence;
-  }
-
-  /** Empty unless {@link #mayVote}. */
-  String evidence() {
-    return evidence;
   }
 
   /** It keeps its mark, and an agent has to verify it again. */
