@@ -90,6 +90,20 @@ TEST_F(OwnVotesTest, StandbyIsRememberedWhileNoAgentIsConnected) {
   EXPECT_TRUE(Counts(kPostgresEvidence, "0/10"));
 }
 
+// A one-phase gtrid that can't be used would only lose presumed abort.
+TEST_F(OwnVotesTest, NoOnePhaseGtridIsIssuedWithAStandby) {
+  Serve("postgresql", true, true);
+  for (int attempt = 0; attempt < 2; ++attempt) {  // The first would only announce such gtrids.
+    Pending<BeginAnswer> begun;
+    driver_->Post(
+        BeginCall{.branches = {{"db", EndedBy(Finisher::kApp), {.text = "m", .tells = true}}},
+                  .reply = begun.reply(),
+                  .one_phase = true});
+    Pump();
+    EXPECT_FALSE(begun->one_phase);
+  }
+}
+
 TEST_F(OwnVotesTest, MariadbPositionIsLoggedInTheEvidence) {
   Serve("mariadb", true, true);
   EXPECT_FALSE(Counts("id=i gtid=0-4- app=finishes run=r1", ""));

@@ -24,7 +24,8 @@ bool OnePhaseLog::Admits(const BeginCall& call) {
   const bool has_evidence = std::ranges::any_of(call.branches, [this](const BranchAsked& branch) {
     const adapters::Kind* kind = adapters::FindKind(node_.KindOf(branch.resource));
     return kind != nullptr && kind->commit_in_one_phase != nullptr && branch.mark.tells &&
-           branch.app_held && branch.app_held->finisher == Finisher::kApp;
+           branch.app_held && branch.app_held->finisher == Finisher::kApp &&
+           !node_.agents().ReplicationOf(branch.resource).synchronous;
   });
   if (!has_evidence) return false;
   if (node_.table().state().one_phase.from.contains(node_.term()) ||
