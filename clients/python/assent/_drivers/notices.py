@@ -1,9 +1,8 @@
 """Detects PostgreSQL's notices without affecting the application's own handling of them. A warning
 is the only sign that PREPARE TRANSACTION has not waited for the synchronous standby."""
 from abc import ABC, abstractmethod
-from collections import deque
 from contextlib import contextmanager
-from typing import Any, ContextManager, Iterator
+from typing import Any, Callable, ContextManager, Iterator, List
 
 
 class Notices(ABC):
@@ -27,26 +26,42 @@ class Notices(ABC):
         self._received = True
 
 
+class _ForwardingList(List[str]):
+    """Stands in for psycopg2's `notices`, which another thread may empty at any time."""
+
+    _KEPT = 50  # By the driver, in a list.
+
+    def __init__(self, notices: Any, receive: Callable[[], None]) -> None:
+        super().__init__()
+        self._notices, self._receive = notices, receive
+
+    def append(self, notice: str) -> None:
+        self._receive()
+        self._notices.append(notice)
+        if isinstance(self._notices, list):
+            del self._notices[:-self._KEPT]
+
+
 class Psycopg2Notices(Notices):
-    """The driver appends to `notices` before execute() returns. It bounds the list, so a new notice
-    shows in the identity of the last item, and not in the length."""
+    """Before execute() returns, the driver calls append() of the object in `notices`."""
 
     def visible(self) -> bool:
-        connection, notices = self._connection, self._connection.notices
-        # The application may assign any object that has append().
-        readable = type(notices) is list or type(notices) is deque and notices.maxlen != 0
+        connection = self._connection
         # The driver silently drops a notice that it can't decode.
-        return (readable and not connection.closed and connection.encoding == "UTF8" and
+        return (not connection.closed and connection.encoding == "UTF8" and
                 connection.info.parameter_status("client_encoding") == "UTF8")
-
-    def _last(self) -> object:
-        return next(reversed(self._connection.notices), None) if self.visible() else None
 
     @contextmanager
     def watch(self) -> Iterator[None]:
-        before = self._last()
-        yield
-        self._received = self._last() is not before
+        own = self._connection.notices
+        forwarding = self._connection.notices = _ForwardingList(own, self._receive)
+        try:
+            yield
+        finally:
+            if self._connection.notices is forwarding:
+                self._connection.notices = own
+            else:  # The application has replaced it, and may have taken a notice.
+                self._receive()
 
 
 class PsycopgNotices(Notices):

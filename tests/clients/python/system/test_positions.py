@@ -5,7 +5,6 @@ import subprocess
 from collections import deque
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing
-from types import SimpleNamespace
 from typing import Any, Callable, List
 from unittest import mock
 
@@ -96,18 +95,13 @@ class SynchronousStandby(Votes):
         self.assertEqual(connection.notices.count("earlier"), 49)
         self.assertEqual(len(connection.notices), 50)
 
-    def test_psycopg2_with_a_deque_of_notices(self) -> None:
+    def test_psycopg2_that_keeps_no_notices(self) -> None:
         connection = psycopg2.connect(self.pg_url)
-        connection.notices = deque(maxlen=1)
+        own = connection.notices = deque(maxlen=0)
         self.check(self.blocking("bank_pg", connection))
+        self.assertIs(connection.notices, own)
 
-    def test_psycopg2_that_hides_notices(self) -> None:
-        connection = psycopg2.connect(self.pg_url)
-        write = self.blocking("bank_pg", connection)
-        self.reach_own_votes(write)
-        for notices in (deque(maxlen=0), SimpleNamespace(append=print)):
-            connection.notices = notices
-            self.assert_agent_always_votes(write)
+    def test_psycopg2_that_may_drop_notices(self) -> None:
         self.assert_agent_always_votes(
             self.blocking("bank_pg", psycopg2.connect(self.pg_url, client_encoding="SQL_ASCII")))
 
