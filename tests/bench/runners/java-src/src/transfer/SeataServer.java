@@ -19,13 +19,12 @@ final class SeataServer {
 
   private SeataServer() {}
 
-  /** Returns its address as HOST:PORT, once it listens. */
+  /** Returns its address as HOST:PORT, once it listens. Call it on the main thread. */
   static String start(Path folder) throws IOException, InterruptedException {
     int port = freePort();
     Path log = folder.resolve("seata-server.log");
     Process server = new ProcessBuilder(command(folder, port)).directory(folder.toFile())
         .redirectErrorStream(true).redirectOutput(log.toFile()).start();
-    Runtime.getRuntime().addShutdownHook(new Thread(server::destroyForcibly));
     while (!listens(port)) {
       if (server.waitFor(100, MILLISECONDS)) {
         throw new IOException("Seata's server has exited:\n" + Files.readString(log));
@@ -35,7 +34,8 @@ final class SeataServer {
   }
 
   private static List<String> command(Path folder, int port) {
-    List<String> command = new ArrayList<>();
+    // The kernel kills the server when the calling thread ends, even if this process is killed.
+    List<String> command = new ArrayList<>(List.of("setpriv", "--pdeathsig", "KILL"));
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
     ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
         .filter(option -> option.startsWith("-X")).forEach(command::add);
