@@ -165,8 +165,9 @@ class KilledService(_HeldJoin):
         url, mariadb = shared().postgresql, shared().mariadb
         port = mariadb["port"] if resource == MY else urlsplit(url).port
         tap = self.enterContext(closing(Wiretap(port)))
-        tapped = ({"mariadb": {**mariadb, "port": tap.port}} if resource == MY else
-                  {"postgresql": url.replace(f":{port}/", f":{tap.port}/")})
+        tapped: Dict[str, Any] = (
+            {"mariadb": {**mariadb, "port": tap.port}} if resource == MY else
+            {"postgresql": url.replace(f":{port}/", f":{tap.port}/")})
         caller = self.driver(self.servers())
         service = self.driver(self.servers(), **tapped,
                               lend={"size": 1, "held_max": 64, "hold_ms": LONG_MS})
