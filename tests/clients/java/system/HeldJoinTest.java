@@ -106,17 +106,20 @@ final class HeldJoinTest extends Bank {
   private List<Object> costOfAJoin(String resource) throws Exception {
     List.of(coordinator, agent, relays.get(resource)).forEach(Relay::takeRequests);
     commit(tx -> run(source(resource), insert("r" + serial++)));
-    return List.of(coordinator.takeCalls(), agent.takeRequests().size(),
-        relays.get(resource).takeRequests().size());
+    List<String> requests = relays.get(resource).takeRequests();
+    if (ON_MYSQL && resource.equals(MY)) { // Each version of Connector/J adds other queries.
+      requests = requests.stream()
+          .filter(sql -> sql.matches("(?s).*(XA |INSERT|not the primary|assent_mark).*")).toList();
+    }
+    return List.of(coordinator.takeCalls(), agent.takeRequests().size(), requests.size());
   }
 
   @ParameterizedTest
   @ValueSource(strings = {PG, MY})
   void steadyStateNeedsFiveCallsAndNoAgent(String resource) throws Exception {
     int roundTrips = 4; // BEGIN with the tag or XA START, the statement, PREPARE and COMMIT.
-    if (resource.equals(MY) && System.getenv("ASSENT_TEST_MYSQL") != null) {
-      // XA END, the position, and two checks for the primary. Connector/J also leaves autocommit.
-      roundTrips += System.getenv("MARIADB_URL").startsWith("mysql:") ? 6 : 4;
+    if (ON_MYSQL && resource.equals(MY)) {
+      roundTrips += 4; // XA END, the position, and two checks for the primary.
     }
     assertReaches(List.of(
         List.of("StartJoin", "AddBranch", "FinishJoin", "AwaitJoin", "ReportFinished"), 0,
