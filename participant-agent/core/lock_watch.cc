@@ -83,6 +83,16 @@ void LockWatch::GatherApplications() {
   for (const std::string& session : disputed) applications_.erase(session);
 }
 
+std::map<Gid, std::string> LockWatch::NamedSessions() const {
+  std::map<Gid, std::string> sessions;
+  for (const auto& [group, named] : named_) {
+    for (const link::AppSession& one : named.sessions) {
+      if (one.bqual) sessions.emplace(Gid{one.gtrid, *one.bqual}, one.connection_id);
+    }
+  }
+  return sessions;
+}
+
 void LockWatch::LeaderCame() {
   asked_ = answers_ = false;
   round_ = answering_ = 0;

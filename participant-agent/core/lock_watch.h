@@ -62,6 +62,9 @@ class LockWatch {
   // The leader has changed. The new one has received no waits, and has its own rounds.
   void LeaderCame();
 
+  // The sessions that the coordinators have named, by branch. Older coordinators name no branch.
+  std::map<Gid, std::string> NamedSessions() const;
+
   // Whether to sample now. `long_work`: a branch's work has run for kPatience.
   bool IsDue(MonotonicTime now, bool long_work) const;
   // When IsDue may change without a further event; max() if it can't.

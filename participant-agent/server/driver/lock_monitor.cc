@@ -72,12 +72,14 @@ void LockMonitor::On(LocksRead& event) {
     detached.emplace();
   } else if (event.prepared) {
     detached.emplace();
+    // The agent has no state for a branch that was registered at the coordinator.
+    std::map<Gid, std::string> named = watch.NamedSessions();
     for (const adapters::PreparedBranch& branch : *event.prepared) {
       const LiveBranch* live = branches_.Find(branch.gid);
       const bool app_held = live != nullptr && live->app.has_value();
       if (app_held && live->core.prepared()) continue;  // Ask has dropped its session.
       if (live != nullptr && !app_held && !live->open_key.empty()) continue;  // Opened here.
-      detached->emplace(branch.gid.gtrid, app_held ? live->app->connection_id : "");
+      detached->emplace(branch.gid.gtrid, app_held ? live->app->connection_id : named[branch.gid]);
     }
   }
   std::optional<link::LockWaits> waits =

@@ -75,11 +75,20 @@ class Joins(EntriesTest):
             with self.subTest(kind):
                 self.wait_for_the_caller(*kind)
 
+    def test_self_deadlock_behind_a_prepared_join(self) -> None:
+        self.wait_for_a_prepared_join("bank_pg")
+
     def test_slow_self_deadlock_behind_a_prepared_join(self) -> None:
+        self.wait_for_a_prepared_join("bank_my")
+
+    def wait_for_a_prepared_join(self, resource: str) -> None:
         def write(joined: assent.Transaction) -> None:
-            own = self.cluster.connect_mariadb()
-            self.addCleanup(lambda: own.open and own.close())
-            joined.enlist("bank_my", own)
+            if resource == "bank_pg":
+                own = self.postgresql()
+            else:
+                own = self.cluster.connect_mariadb()
+                self.addCleanup(lambda: own.open and own.close())
+            joined.enlist(resource, own)
             execute(own, insert("a"))
 
         with self.assertRaisesRegex(assent.Aborted, "SELF_DEADLOCK"):
