@@ -19,7 +19,7 @@ for (const resource of RESOURCES) {
     const server = express5().use(service.middleware())
       .post('/:id', ({params}, response) => add(Number(params.id)).then(() => response.end())).listen(0, '127.0.0.1');
     await once(server, 'listening');
-    t.after(() => service.close().then(close).then(() => server.close().closeAllConnections()));
+    t.after(() => service.close().then(close).then(() => server.close()).then(() => server.closeAllConnections()));
     const order = (id) => client.transaction(({headers}) =>
       fetch(`http://127.0.0.1:${server.address().port}/${id}`, {method: 'POST', headers}));
     await order(1);
