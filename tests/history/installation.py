@@ -152,7 +152,12 @@ class Installation(Testbed):
         return any(one["agent_id"] == host.agent.name for one in self.report("status")["agents"])
 
     def health(self) -> Any:
-        return self.report("status")["health"]
+        """Omits the warning about the free space on the test host's disk."""
+        health = self.report("status")["health"]
+        health["findings"] = [one for one in health["findings"] if one["code"] != "node_advice"]
+        if health["state"] == "warning" and not health["findings"]:
+            health["state"] = "ok"
+        return health
 
     def findings(self) -> Dict[str, str]:
         """Messages by code. Only a leader knows them, so this waits for one."""

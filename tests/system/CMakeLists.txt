@@ -133,7 +133,7 @@ if(ASSENT_GRPC)
     LIBS assent::mysql_under_test assent::test_doc_page assent::pqxx assent::mysqlcppconn PROGRAMS ${programs} app_held)
 
   assent_test(NAME postgres_failover_test LABEL db SOURCES losing_failover.cc postgres_failover_test.cc
-    LIBS assent::test_support assent::client PROGRAMS ${programs})
+    LIBS assent::test_support assent::client nlohmann_json::nlohmann_json PROGRAMS ${programs})
   assent_test(NAME mysql_system_test LABEL mysql
     SOURCES mysql_failover_test.cc mysql_test.cc ../adapters/mysql_relay.cc
     LIBS assent_system_fixture assent::test_support assent::client

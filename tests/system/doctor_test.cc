@@ -12,6 +12,7 @@
 #include "tests/support/process.h"
 #include "tests/support/temp_dir.h"
 #include "tests/system/ctl_fixture.h"
+#include "tests/system/host_findings.h"
 
 namespace assent::system_tests {
 namespace {
@@ -46,9 +47,9 @@ class Doctor : public CtlTest {
 TEST_F(Doctor, TriesEachDatabaseAndLeavesNothing) {
   const Ran ran = Ctl("doctor");
   EXPECT_EQ(ran.exit_code, 0) << ran.output;
-  EXPECT_THAT(ran.output, HasSubstr("no problems"));
+  EXPECT_THAT(ran.output, testing::AnyOf(HasSubstr("no problems"), HasSubstr("free disk space")));
   const json told = CtlJson("doctor");
-  EXPECT_EQ(told["problems"], 0);
+  EXPECT_TRUE(HasOnlyHostFindings(told)) << told.dump(2);
   for (const char* resource : {"bank_pg", "bank_my"}) {
     const json trial = Find(told, resource, "trial branch");
     ASSERT_TRUE(trial.is_object()) << told.dump(2);

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "tests/support/stop_point.h"
+#include "tests/system/host_findings.h"
 #include "tests/system/losing_failover.h"
 #include "tests/system/timeouts.h"
 
@@ -69,7 +70,11 @@ TEST(PostgresFailover, WhereNothingIsLostWorkGoesOnWithoutAPerson) {
   ASSERT_NO_FATAL_FAILURE(house.Start());
   ASSERT_NO_FATAL_FAILURE(house.TakeOver());
   EXPECT_TRUE(WaitUntil([&] { return house.TryCommit("after").ok(); }));
-  UntilCtlSays(house, {"doctor"}, "no problems");
+  std::string report;
+  EXPECT_TRUE(WaitUntil([&] {
+    report = UntilCtlSays(house, {"doctor", "--json"}, "examinations");
+    return HasOnlyHostFindings(nlohmann::json::parse(report, nullptr, /*allow_exceptions=*/false));
+  })) << report;
   // A lost session is reported until the next listing; a lost commit would stay.
   EXPECT_TRUE(WaitUntil([&] {
     return UntilCtlSays(house, {"status"}, "orders_pg").find("lost") == std::string::npos;
