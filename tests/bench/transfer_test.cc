@@ -29,5 +29,15 @@ TEST(Transfer, EveryModeCommitsAndForcesWhatItSays) {
   }
 }
 
+// The workers share a client, and so its queue of reports. A run fails if a commit is not applied.
+TEST(Transfer, ConcurrentCommitsWaitForTheCalledService) {
+  const TransferOptions options{.modes = {*FindMode("cpp-join-postgresql")},
+                                .concurrencies = {32},
+                                .length = std::chrono::seconds(5),
+                                .rounds = 1};
+  const auto measured = RunTransfer(options, [](const Measurement&) {});
+  EXPECT_TRUE(measured.ok()) << measured.status().ToString();
+}
+
 }  // namespace
 }  // namespace assent::bench

@@ -399,14 +399,15 @@ CommitResult TransactionImpl::EndOwn(CommitResult result, Acknowledgement ack,
       ack != Acknowledgement::kApplied) {
     return result;
   }
-  CommitResult again = SendCommit(ack, give_up_at);
+  CommitResult again = SendCommit(ack, give_up_at, nullptr, end.committed);
   if (!again.committed()) return result;
   NoteCommitted(end.committed, &again);
   return again;
 }
 
 CommitResult TransactionImpl::SendCommit(Acknowledgement ack, MonotonicTime give_up_at,
-                                         v1::OnePhase* one_phase) {
+                                         v1::OnePhase* one_phase,
+                                         std::span<const std::string> committed) {
   v1::CommitRequest request;
   request.set_gtrid(gtrid_);
   request.set_acknowledgement(ack == Acknowledgement::kDecided ? v1::ACKNOWLEDGEMENT_DECIDED
@@ -430,6 +431,9 @@ CommitResult TransactionImpl::SendCommit(Acknowledgement ack, MonotonicTime give
   if (request.local_commit() != v1::LOCAL_COMMIT_UNSPECIFIED) request.set_token(token_);
   if (const v1::Ticket* vote = local_commit_.vote()) *request.add_tickets() = *vote;
   coordinators_->reports().Take(request.mutable_finished());
+  for (const std::string& gid : committed) {
+    if (std::ranges::count(request.finished(), gid) == 0) request.add_finished(gid);
+  }
   const MonotonicTime sent = coordinators_->clock().Now();
   v1::CommitReply reply;
   Failure failure = coordinators_->Call<v1::CommitRequest, v1::CommitReply>(

@@ -7,6 +7,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <utility>
 #include <vector>
@@ -205,8 +206,10 @@ class TransactionImpl {
   std::optional<CommitResult> PrepareToCommit(milliseconds retry_for) EXCLUDES(mutex_);
   // Does what Decide has left of a commit. Nothing if it has left nothing.
   std::optional<CommitResult> EndDecided(const CommitOptions& options) EXCLUDES(mutex_);
+  // The request lists `committed` even if a concurrent call has taken their queued report.
   CommitResult SendCommit(Acknowledgement ack, MonotonicTime give_up_at,
-                          v1::OnePhase* one_phase = nullptr) EXCLUDES(mutex_);
+                          v1::OnePhase* one_phase = nullptr,
+                          std::span<const std::string> committed = {}) EXCLUDES(mutex_);
   CommitResult SendRollback(milliseconds retry_for);
   // Gives up the sessions' work and sends Rollback; then rolls back what is prepared.
   CommitResult EndByRollback(milliseconds retry_for) EXCLUDES(mutex_);

@@ -16,12 +16,13 @@ const abortWaitMax = time.Second
 func settled(reply *pb.CommitReply) bool { return outcomeOf(reply.Outcome) != Unknown }
 
 // sendCommit also carries the waiting reports, and may begin the next transaction.
-func (t *attempt) sendCommit(ctx context.Context, tickets []*pb.Ticket, done func(*pb.CommitReply) bool) (
-	*pb.CommitReply, *transport.Failure) {
+// It lists the committed gids even if a concurrent call has taken their queued report.
+func (t *attempt) sendCommit(ctx context.Context, tickets []*pb.Ticket, done func(*pb.CommitReply) bool,
+	committed ...string) (*pb.CommitReply, *transport.Failure) {
 	c, group := t.client, transport.GroupOf(t.gtrid)
 	finished := c.reports.Take(group)
 	request := &pb.CommitRequest{Gtrid: t.gtrid, Acknowledgement: t.options.acknowledgement, Tickets: tickets,
-		Finished: transaction.GIDsOf(finished), LocalCommit: t.localCommit}
+		Finished: append(transaction.GIDsOf(finished), committed...), LocalCommit: t.localCommit}
 	if t.localCommit != pb.LocalCommit_LOCAL_COMMIT_UNSPECIFIED {
 		request.Token = t.token
 	}

@@ -190,7 +190,8 @@ func (t *attempt) commitOwn(status Status, tickets []*pb.Ticket) Status {
 		return status
 	}
 	// The coordinator did not wait for the agents' branches while it waited for these.
-	if reply, failure := t.sendCommit(t.caller, tickets, settled); failure == nil && reply.Outcome == pb.Outcome_OUTCOME_COMMITTED {
+	reply, failure := t.sendCommit(t.caller, tickets, settled, gids...)
+	if failure == nil && reply.Outcome == pb.Outcome_OUTCOME_COMMITTED {
 		return statusOfCommit(t.gtrid, reply).without(gids)
 	}
 	return status

@@ -19,6 +19,8 @@ interface CommitCall {
   /** Default: NEVER, if the transaction could have committed in one phase. */
   readonly localCommit?: 'WANTED' | 'SENT';
   readonly signal?: Signal;
+  /** These gids are listed even if a concurrent call has taken their queued report. */
+  readonly committed?: readonly string[];
 }
 
 interface CommitAnswer {
@@ -37,7 +39,8 @@ export class EndingCalls {
 
   async commit(call: CommitCall): Promise<CommitAnswer> {
     const {reports} = this.links;
-    const finished = reports.take(groupOf(this.fate.gtrid));
+    const queued = reports.take(groupOf(this.fate.gtrid));
+    const finished = call.committed ? [...new Set([...queued, ...call.committed])] : queued;
     const answer = await this.#sendCommit(call, finished)
       .catch((error: unknown): CommitAnswer => ({outcome: unknownBecause(messageOf(error))}));
     if (answer.outcome.why) reports.add(finished);

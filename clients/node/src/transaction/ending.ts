@@ -232,16 +232,16 @@ export class Ending {
     // The coordinator did not wait for the others while it waited for us. Where one of ours failed it
     // would not wait either.
     if (told.applied || told.pending.length === 0 || failed || acknowledge === 'decided') return told;
-    const again = await this.#send(acknowledge, giveUp);
+    const again = await this.#send(acknowledge, giveUp, committed);
     return again.outcome === 'COMMITTED' ? withoutOurs(again) : told;
   }
 
-  async #send(acknowledge: CommitOptions['acknowledge'], giveUp: Deadline): Promise<Outcome> {
+  async #send(acknowledge: CommitOptions['acknowledge'], giveUp: Deadline, committed?: string[]): Promise<Outcome> {
     const {fate, own} = this;
     fate.commitSent = true;
     const {outcome} = await this.#calls.commit({
       acknowledgement: acknowledge === 'decided' ? 'DECIDED' : 'APPLIED',
-      tickets: [...fate.tickets.values(), ...own.tickets], giveUp,
+      tickets: [...fate.tickets.values(), ...own.tickets], giveUp, committed,
     });
     return outcome;
   }

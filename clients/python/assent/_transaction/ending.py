@@ -1,6 +1,6 @@
 """The Commit and Rollback calls of the process that began a transaction."""
 import time
-from typing import Any, Callable, Sequence
+from typing import Any, Callable, Iterable, Sequence
 
 from .._transport.coordinators import Coordinators, may_ask_again
 from .._transport.routes import group_of
@@ -30,11 +30,13 @@ class Ending:
                                  api.ACKNOWLEDGEMENT_DECIDED)
 
     async def commit(self, tickets: Sequence[common_pb2.Ticket], patience: float,
-                     settled: Callable[[Any], bool] = replies.is_settled) -> api.CommitReply:
+                     settled: Callable[[Any], bool] = replies.is_settled,
+                     committed: Iterable[str] = ()) -> api.CommitReply:
+        """Lists `committed` even if a concurrent call has taken their queued report."""
         reports, group = self._shared.reports, group_of(self.gtrid)
         finished = reports.take(group)
         request = api.CommitRequest(gtrid=self.gtrid, acknowledgement=self._acknowledgement,
-                                    tickets=tickets, finished=list(finished))
+                                    tickets=tickets, finished={*finished, *committed})
         if self.one_phase:
             request.local_commit, request.token = self.local_commit, self._token
         if self.local_commit != api.LOCAL_COMMIT_SENT:

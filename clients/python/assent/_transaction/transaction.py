@@ -3,7 +3,7 @@ sent at all, and what may be said of its end."""
 import threading
 import time
 from contextlib import suppress
-from typing import List, Optional, Sequence, Set
+from typing import Iterable, List, Optional, Sequence, Set
 
 from .._branch import scope
 from .._branch.own_branch import OwnBranch, State, each
@@ -229,12 +229,12 @@ class TransactionCore(Unit):
             prepared = any(own.state is State.PREPARED for own in self.own)
             await self._roll_back(self.shared.patience.commit if prepared else _LEAVING)
 
-    async def _send_commit(self, patience: float) -> Result:
+    async def _send_commit(self, patience: float, committed: Iterable[str] = ()) -> Result:
         assert self._calls is not None
         try:
             if self._one_phase is not None:
                 return await self._one_phase.outcome(patience)
-            reply = await self._calls.commit(self._tickets, patience)
+            reply = await self._calls.commit(self._tickets, patience, committed=committed)
         except CallFailed as failed:
             raise outcome_unknown(self.gtrid, failed.failure.message) from failed
         evidence = {one.gid: one.later_evidence for one in reply.pending}
@@ -262,7 +262,7 @@ class TransactionCore(Unit):
             return known
         # The coordinator did not wait for the others while it waited for ours.
         try:
-            return _without(await self._send_commit(self.shared.patience.commit), gids)
+            return _without(await self._send_commit(self.shared.patience.commit, gids), gids)
         except OutcomeUnknown:
             return known
 

@@ -14,8 +14,8 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.function.Predicate;
-import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /** After COMMITTED: reports the branches that this process has committed, and awaits the others. */
@@ -39,7 +39,7 @@ final class Confirmation {
     }
   }
 
-  Result await(Supplier<Result> commitAgain) {
+  Result await(Function<Set<String>, Result> commitAgain) {
     committed.forEach(gid -> cluster.reports.add(decided.gtrid(), gid));
     Result known = withoutCommitted(decided);
     if (committed.isEmpty() && missing.isEmpty() || known.pending().isEmpty() && !unit.locking
@@ -57,7 +57,7 @@ final class Confirmation {
       return known;
     }
     try { // The coordinator did not wait for the agents while it waited for this process.
-      Result later = commitAgain.get();
+      Result later = commitAgain.apply(committed);
       return later.committed() ? withoutCommitted(later) : known;
     } catch (OutcomeUnknownException e) {
       return known;

@@ -15,6 +15,7 @@ import assent.v1.TransactionServiceOuterClass.RollbackReply;
 import assent.v1.TransactionServiceOuterClass.RollbackRequest;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Predicate;
 
 /** The Commit and Rollback calls of the process that began a transaction. */
@@ -48,14 +49,21 @@ final class Ending {
     localCommit = state;
   }
 
-  /** Retries until the reply has an outcome, or satisfies {@code alsoFinal}. */
-  CommitReply commit(List<Ticket> tickets, Duration retryFor, Predicate<CommitReply> alsoFinal)
-      throws CallFailure {
+  /**
+   * Retries until the reply has an outcome, or satisfies {@code alsoFinal}. The request lists
+   * {@code committed} even if a concurrent call has taken their queued report.
+   */
+  CommitReply commit(List<Ticket> tickets, Set<String> committed, Duration retryFor,
+      Predicate<CommitReply> alsoFinal) throws CallFailure {
     String group = Routes.groupOf(gtrid());
     List<Reports.Finished> finished = cluster.reports.take(group);
     CommitRequest.Builder request = CommitRequest.newBuilder().setGtrid(gtrid())
-        .setAcknowledgement(acknowledgement).addAllTickets(tickets);
-    finished.forEach(one -> request.addFinished(one.gid()));
+        .setAcknowledgement(acknowledgement).addAllTickets(tickets).addAllFinished(committed);
+    for (Reports.Finished one : finished) {
+      if (!committed.contains(one.gid())) {
+        request.addFinished(one.gid());
+      }
+    }
     if (allowsOnePhase()) {
       request.setLocalCommit(localCommit).setToken(begun.getToken());
     }

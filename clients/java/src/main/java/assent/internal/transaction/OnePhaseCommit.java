@@ -16,6 +16,7 @@ import assent.v1.TransactionServiceOuterClass.CommitReply;
 import assent.v1.TransactionServiceOuterClass.LocalCommit;
 import assent.v1.TransactionServiceOuterClass.OnePhase;
 import java.util.List;
+import java.util.Set;
 
 /** The application's rules of one-phase commit (docs/internals/protocols.md 5.6). */
 final class OnePhaseCommit {
@@ -43,7 +44,7 @@ final class OnePhaseCommit {
     CommitReply reply;
     try {
       calls.setLocalCommit(LocalCommit.LOCAL_COMMIT_WANTED);
-      reply = calls.commit(tickets, cluster.timeouts.commit(),
+      reply = calls.commit(tickets, Set.of(), cluster.timeouts.commit(),
           answer -> answer.getOnePhase() == OnePhase.ONE_PHASE_GRANTED
               || answer.getOnePhase() == OnePhase.ONE_PHASE_DECLINED);
     } catch (CallFailure failed) {
@@ -85,7 +86,7 @@ final class OnePhaseCommit {
   private Result inquire(String gtrid) {
     CommitReply reply;
     try {
-      reply = calls.commit(tickets, cluster.timeouts.commit(),
+      reply = calls.commit(tickets, Set.of(), cluster.timeouts.commit(),
           answer -> answer.getOnePhase() == OnePhase.ONE_PHASE_UNPROVABLE);
     } catch (CallFailure failed) {
       throw Failures.unknown(gtrid, failure.getMessage() + "; " + failed.getMessage());

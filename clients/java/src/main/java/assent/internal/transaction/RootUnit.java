@@ -24,6 +24,7 @@ import io.grpc.Deadline;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 
 /** A transaction that this process began. Its Begin call waits for the first use, if it can. */
 public class RootUnit extends Unit {
@@ -159,7 +160,7 @@ public class RootUnit extends Unit {
     if (onePhase != null) {
       result = onePhase.commit();
     } else {
-      Result decided = sendCommit();
+      Result decided = sendCommit(Set.of());
       own.apply(decided);
       result = decided.committed() ? new Confirmation(this, decided).await(this::sendCommit)
           : decided;
@@ -183,9 +184,9 @@ public class RootUnit extends Unit {
     throw failure;
   }
 
-  private Result sendCommit() {
+  private Result sendCommit(Set<String> committed) {
     try {
-      CommitReply reply = calls.commit(tickets, commitTimeout(), answer -> false);
+      CommitReply reply = calls.commit(tickets, committed, commitTimeout(), answer -> false);
       own.all().forEach(branch -> Replies.passEvidence(reply.getPendingList(), branch));
       return Replies.of(gtrid, reply);
     } catch (CallFailure failure) {
