@@ -112,6 +112,13 @@ TEST_F(OwnVotesTest, MariadbPositionIsLoggedInTheEvidence) {
   EXPECT_EQ(Get(gid_.gtrid)->branches.at(0).evidence, "id=i gtid=0-4-19 app=finishes");
 }
 
+TEST_F(OwnVotesTest, VoteFromAReadOnlyServerDoesNotCountWhileNoAgentServes) {
+  Serve("mariadb", true, true);
+  Disconnect(*agent_);
+  EXPECT_FALSE(Counts("id=i gtid=0-4- app=finishes run=r1", "read-only"));
+  EXPECT_TRUE(Counts("id=i gtid=0-4- app=finishes run=r1", "gtid=0-4-19"));
+}
+
 TEST_F(OwnVotesTest, MysqlAlwaysNeedsAPosition) {
   Serve("mysql", false, true);
   const std::string evidence = std::string("uuid=") + kUuid + " app=finishes run=r1";

@@ -20,21 +20,31 @@ bool VoteChecks::HasOlderAgent(const std::string& resource) {
 }
 
 void VoteChecks::ReadStamps(std::vector<Ticket>& tickets) const {
+  std::vector<Ticket> readable;
+  readable.reserve(tickets.size());
   for (Ticket& ticket : tickets) {
     history::Stamp stamp = history::TakeStamp(&ticket.evidence);
     if (!stamp.run.empty() && node_.Has(LogFeature::kHistory)) ticket.stamp = std::move(stamp);
-    if (ticket.agent_incarnation == 0 && !ticket.position.empty()) ReadPosition(ticket);
+    if (ticket.agent_incarnation != 0 || ticket.position.empty() || ReadPosition(ticket)) {
+      readable.push_back(std::move(ticket));
+    }
   }
+  tickets = std::move(readable);
 }
 
-void VoteChecks::ReadPosition(Ticket& ticket) const {
+bool VoteChecks::ReadPosition(Ticket& ticket) const {
   const adapters::Kind* kind = adapters::FindKind(node_.KindOf(ticket.gid.bqual.resource));
-  std::optional<std::string> position;
-  if (kind != nullptr && !ticket.stamp.run.empty()) {
-    position = kind->read_position(ticket.position, &ticket.evidence);
+  if (kind == nullptr) return false;
+  std::string evidence = ticket.evidence;
+  std::optional<std::string> position = kind->read_position(ticket.position, &evidence);
+  if (!position) return false;
+  if (ticket.stamp.run.empty()) {  // A position has a meaning only within a generation.
+    ticket.position.clear();
+  } else {
+    ticket.evidence = std::move(evidence);
+    ticket.stamp.position = *std::move(position);
   }
-  if (!position) ticket.position.clear();
-  ticket.stamp.position = position.value_or("");
+  return true;
 }
 
 bool VoteChecks::LacksPosition(const Ticket& ticket) const {

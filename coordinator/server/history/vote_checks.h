@@ -18,7 +18,8 @@ class VoteChecks {
   VoteChecks(Node& node, LiveTransactions& live, HistoryKeeper& histories)
       : node_(node), live_(live), histories_(histories) {}
 
-  // Sets the stamps from the evidence and the positions. Idempotent.
+  // Sets the stamps from the evidence and the positions. Removes the tickets whose position is
+  // unreadable, as that of a read-only server is. Idempotent.
   void ReadStamps(std::vector<Ticket>& tickets) const;
   // Removes the tickets whose branches an agent must vote for.
   void Filter(std::vector<Ticket>& tickets);
@@ -40,7 +41,7 @@ class VoteChecks {
 
   bool IsCurrent(const Gid& gid, const history::Stamp& stamp) const;
   // Both are for a session's own vote.
-  void ReadPosition(Ticket& ticket) const;
+  bool ReadPosition(Ticket& ticket) const;
   bool LacksPosition(const Ticket& ticket) const;
   bool HasOlderAgent(const std::string& resource);
   // Returns whether the vote was delivered.
