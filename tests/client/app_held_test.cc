@@ -81,6 +81,18 @@ TEST_F(AppHeldTest, ReportsOfAnIdleClientGoOutAlone) {
   EXPECT_TRUE(Reported(4));
 }
 
+TEST_F(AppHeldTest, ReportIsRetriedAfterItsCallHasGivenUp) {
+  auto client = Client::Connect({.endpoints = {coordinator_server_.endpoint()},
+                                 .destructor_timeout = std::chrono::milliseconds(100)});
+  ASSERT_TRUE(client.ok()) << client.status().ToString();
+  // Each of these uses up the time of one call.
+  coordinator_.script.Then("ReportFinished", {Step::kHang, Step::kHang});
+  auto transaction = client->Begin({.branches = {{"orders_pg", pg_.Blocking()}}});
+  ASSERT_TRUE(transaction.ok());
+  ASSERT_TRUE(transaction->Commit().committed());
+  EXPECT_TRUE(Reported(1));
+}
+
 TEST_F(AppHeldTest, DestructionOfTheClientReports) {
   std::optional<Client> client = Connect({coordinator_server_.endpoint()});
   {

@@ -125,7 +125,9 @@ SessionStep AppBranchImpl::PositionStep() const {
 void AppBranchImpl::PositionEnded(const SessionEnd& end) {
   const std::optional<std::string> position = AfterMark(end.told);
   if (end.status.ok() && !position) LoseMark();
-  if (position && session_.warnings() == warnings_) position_ = *position;
+  if (!position) return;
+  session_.vote().lost = 0;
+  if (session_.warnings() == warnings_) position_ = *position;
 }
 
 std::optional<std::string> AppBranchImpl::AfterMark(const std::string& value) const {
@@ -142,7 +144,9 @@ std::optional<std::string> AppBranchImpl::Told() const {
 }
 
 void AppBranchImpl::Vouched(const std::string& later_evidence) {
-  if (!identity_.statements.mark().empty() && Told()) session_.vote().evidence = later_evidence;
+  // The position's query may have found the mark missing since PREPARE.
+  if (identity_.statements.mark().empty() || !session_.vote().marked || !Told()) return;
+  session_.vote().evidence = later_evidence;
 }
 
 void AppBranchImpl::LoseMark() const { session_.vote() = {.lost = session_.vote().lost + 1}; }

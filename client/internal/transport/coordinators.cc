@@ -8,6 +8,7 @@
 #include "base/rpc/dial.h"
 #include "base/rpc/pings.h"
 #include "client/internal/transport/goodbye.h"
+#include "client/internal/transport/work_failure.h"
 
 namespace assent::client::internal {
 namespace {
@@ -259,9 +260,10 @@ void Coordinators::Report(v1::ReportFinishedRequest report) {
   const Patience patience{clock_->Now() + options_.destructor_timeout, may_repeat};
   for (const auto& [group, part] : Divide(std::move(report))) {
     v1::ReportFinishedReply reply;
-    (void)Call<v1::ReportFinishedRequest, v1::ReportFinishedReply>(
+    const Failure failure = Call<v1::ReportFinishedRequest, v1::ReportFinishedReply>(
         "ReportFinished", &Stub::ReportFinished, part, &reply, patience,
         [](const v1::ReportFinishedReply&) { return true; }, nullptr, group);
+    if (!failure.status.ok() && IsPassing(failure)) reports_.RetryLater(part.gids());
   }
 }
 

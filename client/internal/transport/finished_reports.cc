@@ -23,6 +23,7 @@ FinishedReports::~FinishedReports() {
 
 void FinishedReports::Add(std::string gid) {
   MutexLock lock(mutex_);
+  newest_ = clock_.Now();
   AddOne(std::move(gid));
 }
 
@@ -33,6 +34,12 @@ void FinishedReports::Take(Gids* finished) {
 
 void FinishedReports::PutBack(const Gids& finished) {
   MutexLock lock(mutex_);
+  for (const std::string& gid : finished) AddOne(gid);
+}
+
+void FinishedReports::RetryLater(const Gids& finished) {
+  MutexLock lock(mutex_);
+  if (clock_.Now() - newest_ >= kRetriedFor) return;
   for (const std::string& gid : finished) AddOne(gid);
 }
 

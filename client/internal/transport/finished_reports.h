@@ -17,14 +17,16 @@
 
 namespace assent::client::internal {
 
-// Thread-safe. A report that is lost costs nothing but the coordinator's finish_grace: the agent
-// then looks, and finds the branch committed.
+// Thread-safe. Without the report of a prepared branch, its agent confirms the commit after the
+// coordinator's finish_grace.
 class FinishedReports {
  public:
   using Gids = google::protobuf::RepeatedPtrField<std::string>;
 
   // A report that has waited so long goes out alone: well before finish_grace (2 s) has passed.
   static constexpr std::chrono::milliseconds kWaitMax{250};
+  // Outlasts an election: only a report tells a new leader the outcome of a one-phase commit.
+  static constexpr std::chrono::seconds kRetriedFor{30};
   // In one call; and in all, beyond which new ones are dropped.
   static constexpr int kPerCallMax = 256;
   static constexpr size_t kWaitingMax = 16'384;
@@ -46,6 +48,9 @@ class FinishedReports {
   void Take(Gids* finished) EXCLUDES(mutex_);
   // That call failed: they are still to be reported. Reporting twice is harmless.
   void PutBack(const Gids& finished) EXCLUDES(mutex_);
+  // A call of their own has failed. They are queued again, unless the newest report is older than
+  // kRetriedFor.
+  void RetryLater(const Gids& finished) EXCLUDES(mutex_);
   // `send` is to be called within about kWaitMax, whether there are reports or not.
   void SendLater() EXCLUDES(mutex_);
 
@@ -60,7 +65,8 @@ class FinishedReports {
   Mutex mutex_;
   CondVar changed_;
   std::vector<std::string> waiting_ GUARDED_BY(mutex_);
-  MonotonicTime oldest_ GUARDED_BY(mutex_);  // When the oldest of them came.
+  MonotonicTime oldest_ GUARDED_BY(mutex_);    // When the oldest of them came.
+  MonotonicTime newest_ GUARDED_BY(mutex_){};  // Of the last Add.
   // When the thread looks again. Nothing: it waits for a first report.
   std::optional<MonotonicTime> due_ GUARDED_BY(mutex_);
   bool closed_ GUARDED_BY(mutex_) = false;

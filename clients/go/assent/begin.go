@@ -63,7 +63,7 @@ func (t *attempt) plan() {
 		branch.OfferVote()
 		t.request.Branches = append(t.request.Branches,
 			&pb.BranchRequest{Resource: branch.Source.Resource, AppHeld: branch.Held})
-		// The evidence is not part of the shape. It lasts as long as the mark, and the leader judges each ticket.
+		// The evidence is not part of the shape, because the leader judges each ticket.
 		sessions = append(sessions, branch.Source.Resource, branch.Held.ConnectionId, branch.Held.Mark)
 	}
 	t.request.OnePhase = t.mayCommitInOnePhase()

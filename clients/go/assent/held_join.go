@@ -99,8 +99,7 @@ func (j *join) commitHeld(status Status, pending []*pb.PendingBranch) (Status, e
 		j.logUnfinished(branches, "COMMIT")
 	})
 	if len(committed) > 0 {
-		c.reports.Add(j.gtrid, committed)
-		c.reports.SendNow(c.background, j.gtrid)
+		c.reports.Report(c.background, j.gtrid, committed)
 	}
 	status.Pending = nil
 	for _, gid := range missing { // AwaitJoin does not list a branch that an agent has taken over.

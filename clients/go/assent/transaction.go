@@ -180,9 +180,10 @@ func (t *attempt) commitOwn(status Status, tickets []*pb.Ticket) Status {
 		return status
 	}
 	t.leaveOwnToAgents()
-	t.client.reports.Add(t.gtrid, gids)
 	if t.locking { // Its locks are held until the report arrives.
-		t.client.reports.SendNow(context.Background(), t.gtrid)
+		t.client.reports.Report(context.Background(), t.gtrid, gids)
+	} else {
+		t.client.reports.Add(t.gtrid, gids)
 	}
 	status = status.without(gids)
 	if len(status.Pending) == 0 || len(gids) < len(used) ||

@@ -1,6 +1,6 @@
 // Transactions on connections of the application's own: what is run on them, and when they are given back.
 import assert from 'node:assert/strict';
-import {EventEmitter} from 'node:events';
+import {EventEmitter, once} from 'node:events';
 import {after, test} from 'node:test';
 import {AbortedError, Client, UnknownOutcomeError} from '../../../clients/node/dist/index.mjs';
 import {agent, coordinator, refusal} from './servers.mjs';
@@ -59,6 +59,20 @@ test('commits on the connections themselves, and reports it with the next call',
   assert.deepEqual([...leader.calls[2][1].finished].sort(), ['g1-my', 'g1-pg']);
   await assert.rejects(client.transaction({connections}, (tx) => tx.execute('pg', 'SELECT 1').catch(() => 0)),
     {name: 'AbortedError', message: /an enlisted connection: use tx.connections.pg/});
+});
+
+test('a report is retried after a long outage of the leader', {timeout: HANG_TIMEOUT_MS}, async () => {
+  const events = new EventEmitter();
+  let outageEnds;
+  const {client} = await house({ReportFinished: ({gids}) => {
+    outageEnds ??= performance.now() + 1500;  // Longer than one call retries.
+    if (performance.now() < outageEnds) throw refusal('UNAVAILABLE', 'no leader');
+    events.emit('reported', gids);
+    return {};
+  }});
+  const reported = once(events, 'reported');
+  await client.transaction({connections: {pg: connection()}}, (tx) => tx.connections.pg.run('work'));
+  assert.deepEqual(await reported, [['g1-pg']]);
 });
 
 test('the deprecated protocol parallel is requested as two-phase commit', async () => {

@@ -96,6 +96,25 @@ for (const [kind, prepare] of Object.entries({
   });
 }
 
+test('an error after PREPARE in its text drops the evidence, and aborts only once', async (t) => {
+  const {run, script} = await verifiedSession(t, 'postgresql');
+  script.POSITION = fail;
+  await assert.rejects(run());
+  const {evidence, ticket} = await run();
+  assert.deepEqual([evidence, ticket], ['', undefined]);
+});
+
+test('only consecutive losses of the mark end the own votes', async (t) => {
+  const {run, script} = await verifiedSession(t, 'mysql');
+  for (let loss = 0; loss < 5; ++loss) {
+    script.POSITION = () => 'other 5';
+    assert.equal((await run()).ticket, undefined);
+    delete script.POSITION;
+    await run();
+    assert.equal((await run()).ticket.position, POSITION);
+  }
+});
+
 test('a notice during PREPARE prevents that vote only, and reaches the application', async (t) => {
   const {db, run, script} = await verifiedSession(t, 'postgresql');
   const notices = [];

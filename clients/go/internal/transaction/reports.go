@@ -45,13 +45,17 @@ func GIDsOf(branches []FinishedBranch) (gids []string) {
 	return gids
 }
 
+func finishedNow(gids []string) (branches []FinishedBranch) {
+	now := time.Now()
+	for _, gid := range gids {
+		branches = append(branches, FinishedBranch{gid, now})
+	}
+	return branches
+}
+
 func (r *Reports) Add(gtrid string, gids []string) {
-	group, now := transport.GroupOf(gtrid), time.Now()
-	r.update(group, func(waiting []FinishedBranch) []FinishedBranch {
-		for _, gid := range gids {
-			waiting = append(waiting, FinishedBranch{gid, now})
-		}
-		return waiting
+	r.update(transport.GroupOf(gtrid), func(waiting []FinishedBranch) []FinishedBranch {
+		return append(waiting, finishedNow(gids)...)
 	})
 	r.Schedule()
 }
@@ -117,6 +121,11 @@ func (r *Reports) unscheduleIfIdle() bool {
 	return !r.scheduled
 }
 
+// Report returns when the leader has these gids. In the queue, another call could delay them.
+func (r *Reports) Report(ctx context.Context, gtrid string, gids []string) {
+	r.call(ctx, transport.GroupOf(gtrid), finishedNow(gids), nil)
+}
+
 // SendNow is for a caller that depends on the end of this transaction.
 func (r *Reports) SendNow(ctx context.Context, gtrid string) {
 	r.send(ctx, transport.GroupOf(gtrid), nil)
@@ -151,20 +160,22 @@ func (r *Reports) sendDue(ctx context.Context, waited time.Duration) {
 func (r *Reports) send(ctx context.Context, group string, unused []string) {
 	for more := true; more; {
 		finished := r.Take(group)
-		request := &pb.ReportFinishedRequest{Gids: GIDsOf(finished)}
-		if request.Unused, unused = cut(unused, idsPerReportMax); len(finished)+len(request.Unused) == 0 {
-			return
-		}
-		if failure := r.Coordinators.Do(ctx, transport.Call{Method: "TransactionService/ReportFinished",
-			Request: request, Reply: &pb.ReportFinishedReply{}, Group: group, RetryFor: reportTimeout,
-			RetryIf: transport.Transient}); failure != nil {
-			if transport.Transient(failure) {
-				r.PutBack(group, finished)
-			}
+		var some []string
+		if some, unused = cut(unused, idsPerReportMax); len(finished)+len(some) == 0 || !r.call(ctx, group, finished, some) {
 			return
 		}
 		more = len(finished) == idsPerReportMax || len(unused) > 0
 	}
+}
+
+func (r *Reports) call(ctx context.Context, group string, finished []FinishedBranch, unused []string) bool {
+	failure := r.Coordinators.Do(ctx, transport.Call{Method: "TransactionService/ReportFinished",
+		Request: &pb.ReportFinishedRequest{Gids: GIDsOf(finished), Unused: unused}, Reply: &pb.ReportFinishedReply{},
+		Group: group, RetryFor: reportTimeout, RetryIf: transport.Transient})
+	if failure != nil && transport.Transient(failure) {
+		r.PutBack(group, finished)
+	}
+	return failure == nil
 }
 
 func cut[T any](all []T, limit int) (head, rest []T) {

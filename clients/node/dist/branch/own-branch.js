@@ -8,8 +8,8 @@ const driver_errors_js_1 = require("../drivers/driver-errors.js");
 const session_js_1 = require("../drivers/session.js");
 const agents_js_1 = require("../transport/agents.js");
 const errors_js_1 = require("../values/errors.js");
-const patch_js_1 = require("../values/patch.js");
 const timers_js_1 = require("../values/timers.js");
+const warnings_js_1 = require("../values/warnings.js");
 const branch_sql_js_1 = require("./branch-sql.js");
 const connections_js_1 = require("./connections.js");
 const guard_js_1 = require("./guards/guard.js");
@@ -330,19 +330,27 @@ class OwnBranch {
     async #prepareAndVote(sql, vote) {
         const { fate: { signal }, held: { driver: { runWatched }, session } } = this;
         const { position } = this.#sql.steps;
-        const watched = runWatched && await this.#within(() => runWatched(position ? `${sql}; ${position}` : sql), signal);
+        const watched = runWatched && await this.#within(() => runWatched(position ? `${sql}; ${position}` : sql), signal)
+            .catch((error) => {
+            if (position)
+                vote.dropEvidence(); // If that statement has failed, it would abort every transaction.
+            throw error;
+        });
         const rows = watched ? watched.firstRows : await this.run(sql, signal);
         if (this.#tentativeMark)
             session.noteMarked(this.#tentativeMark);
         vote.warned = watched?.warned ?? false;
         vote.readCheck(rows, 'PREPARE');
-        if (!position)
-            return;
-        if (watched)
+        if (position && watched) {
             vote.readPosition(watched.lastRows);
-        // The branch is prepared, so a failure only leaves the vote to the agent.
-        else
-            await this.run(position, signal).then((found) => { vote.readPosition(found); }, patch_js_1.ignore);
+        }
+        else if (position) {
+            await this.run(position, signal).then((found) => { vote.readPosition(found); }, (error) => {
+                (0, warnings_js_1.warn)(`${this.resource}: the position of a prepared branch could not be read, so the agent will vote`, error);
+            });
+        }
+        if (vote.ticket)
+            session.noteOwnVote();
     }
     /** A reset between two transactions removes the mark, and must not cost the second one. The agent votes for it. */
     async #prepareUnmarked(mismatch) {

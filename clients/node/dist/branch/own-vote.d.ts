@@ -15,6 +15,8 @@ export declare class OwnVote {
     /** Takes the result of a check that has succeeded. */
     readCheck(rows: unknown, before: 'PREPARE' | 'COMMIT'): void;
     readPosition(rows: unknown): void;
+    /** The agent then verifies the session's next branch. */
+    dropEvidence(): void;
     /** Keeps the evidence from the agent's vote on this branch. */
     verify(evidence: string): void;
     get ticket(): Ticket | undefined;

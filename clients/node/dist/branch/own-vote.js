@@ -46,7 +46,7 @@ class OwnVote {
         if (mark !== this.#mark)
             this.#loseMark();
         else if (token === '' && before === 'PREPARE')
-            this.session.evidence.delete(this.verifier);
+            this.dropEvidence();
     }
     readPosition(rows) {
         const [mark, position] = markAndToken(rows);
@@ -55,6 +55,8 @@ class OwnVote {
         else if (position)
             this.#position = position;
     }
+    /** The agent then verifies the session's next branch. */
+    dropEvidence() { this.session.evidence.delete(this.verifier); }
     /** Keeps the evidence from the agent's vote on this branch. */
     verify(evidence) {
         if (this.#token !== undefined && this.session.mark === this.#mark) {

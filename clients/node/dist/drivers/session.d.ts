@@ -26,6 +26,8 @@ export declare class Session {
     /** For a branch that can vote for itself. `gtrid` is any transaction of the cluster that receives the description. */
     describeVoter(gtrid: string, resource: string): AppHeld;
     loseMark(): void;
+    /** Only consecutive losses end its own votes. */
+    noteOwnVote(): void;
     noteMarked(sql: string): void;
     /** The connection now leads to another session. */
     forget(): void;

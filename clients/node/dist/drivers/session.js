@@ -82,6 +82,8 @@ class Session {
         this.mark = ++this.#losses < LOSSES_MAX ? (0, node_crypto_1.randomUUID)() : '';
         this.noteMarked('');
     }
+    /** Only consecutive losses end its own votes. */
+    noteOwnVote() { this.#losses = 0; }
     noteMarked(sql) {
         this.markedBy = sql;
         this.evidence.clear();

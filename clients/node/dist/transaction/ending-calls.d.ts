@@ -13,6 +13,8 @@ interface CommitCall {
     /** Default: NEVER, if the transaction could have committed in one phase. */
     readonly localCommit?: 'WANTED' | 'SENT';
     readonly signal?: Signal;
+    /** These gids are listed even if a concurrent call has taken their queued report. */
+    readonly committed?: readonly string[];
 }
 interface CommitAnswer {
     readonly outcome: Outcome;

@@ -20,7 +20,8 @@ class EndingCalls {
     }
     async commit(call) {
         const { reports } = this.links;
-        const finished = reports.take((0, coordinators_js_1.groupOf)(this.fate.gtrid));
+        const queued = reports.take((0, coordinators_js_1.groupOf)(this.fate.gtrid));
+        const finished = call.committed ? [...new Set([...queued, ...call.committed])] : queued;
         const answer = await this.#sendCommit(call, finished)
             .catch((error) => ({ outcome: (0, outcome_js_1.unknownBecause)((0, errors_js_1.messageOf)(error)) }));
         if (answer.outcome.why)

@@ -239,15 +239,15 @@ class Ending {
         // would not wait either.
         if (told.applied || told.pending.length === 0 || failed || acknowledge === 'decided')
             return told;
-        const again = await this.#send(acknowledge, giveUp);
+        const again = await this.#send(acknowledge, giveUp, committed);
         return again.outcome === 'COMMITTED' ? withoutOurs(again) : told;
     }
-    async #send(acknowledge, giveUp) {
+    async #send(acknowledge, giveUp, committed) {
         const { fate, own } = this;
         fate.commitSent = true;
         const { outcome } = await this.#calls.commit({
             acknowledgement: acknowledge === 'decided' ? 'DECIDED' : 'APPLIED',
-            tickets: [...fate.tickets.values(), ...own.tickets], giveUp,
+            tickets: [...fate.tickets.values(), ...own.tickets], giveUp, committed,
         });
         return outcome;
     }

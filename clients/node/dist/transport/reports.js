@@ -1,15 +1,17 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
 exports.Reports = exports.REPORT_FOR_MS = void 0;
-// The news that this process has committed branches on its own connections: it rides in the next call
-// that goes to the coordinators anyway, or goes out alone when none comes. A lost report costs no more
-// than the coordinator's finish_grace: the agent then looks, and finds the branch committed.
+// Reports the branches that this process has committed. A report travels with the next call to the coordinators,
+// or alone if none follows.
 const messages_js_1 = require("../generated/messages.js");
 const time_js_1 = require("../values/time.js");
 const timers_js_1 = require("../values/timers.js");
 const coordinators_js_1 = require("./coordinators.js");
+const failure_js_1 = require("./failure.js");
 exports.REPORT_FOR_MS = 1000;
 const ALONE_AFTER_MS = 250; // Well before finish_grace (2 s) has passed.
+// Outlasts an election: only a report tells a new leader the outcome of a one-phase commit.
+const RETRIED_FOR_MS = 30_000;
 const PER_CALL_MAX = 256;
 const WAITING_MAX = 16_384; // Beyond it new ones are dropped.
 class Reports {
@@ -17,12 +19,19 @@ class Reports {
     field;
     #waiting = [];
     #timer;
+    /** Counts from the newest report. */
+    #retryUntil = 0;
     /** With `unused` it reports the gtrids of unused transactions instead. */
     constructor(coordinators, field = 'gids') {
         this.coordinators = coordinators;
         this.field = field;
     }
     add(gids) {
+        if (gids.length > 0 && this.field === 'gids')
+            this.#retryUntil = timers_js_1.performance.now() + RETRIED_FOR_MS;
+        this.#queue(gids);
+    }
+    #queue(gids) {
         this.#waiting.push(...gids.slice(0, WAITING_MAX - this.#waiting.length));
         if (this.#waiting.length === 0 || this.#timer)
             return;
@@ -46,13 +55,18 @@ class Reports {
     /** Sends those that are waiting now. */
     async flush() {
         const calls = [];
-        for (let some = this.take(); some.length > 0; some = this.take()) {
-            calls.push(this.coordinators.call(messages_js_1.ReportFinished, { [this.field]: some }, { giveUp: new time_js_1.Deadline(exports.REPORT_FOR_MS), group: (0, coordinators_js_1.groupOf)(some[0] ?? '') }));
-        }
+        for (let some = this.take(); some.length > 0; some = this.take())
+            calls.push(this.#send(some));
         await Promise.all(calls);
+    }
+    async #send(ids) {
+        const { failure } = await this.coordinators.call(messages_js_1.ReportFinished, { [this.field]: ids }, { giveUp: new time_js_1.Deadline(exports.REPORT_FOR_MS), group: (0, coordinators_js_1.groupOf)(ids[0] ?? '') });
+        if (failure && (0, failure_js_1.mayAskAgain)(failure) && timers_js_1.performance.now() < this.#retryUntil)
+            this.#queue(ids);
     }
     close() {
         (0, timers_js_1.clearTimeout)(this.#timer);
+        this.#retryUntil = 0;
         return this.flush();
     }
 }

@@ -10,9 +10,9 @@ import {DEADLINE_SLACK_MS} from '../transport/agents.js';
 import type {WorkFailure} from '../transport/work-failure.js';
 import {AssentError, invalid} from '../values/errors.js';
 import type {OutcomeWord} from '../values/outcome.js';
-import {ignore} from '../values/patch.js';
 import type {Signal} from '../values/signal.js';
 import {clearTimeout, performance, setTimeout} from '../values/timers.js';
+import {warn} from '../values/warnings.js';
 import {BranchSql, type Registered} from './branch-sql.js';
 import {alreadyInTransaction, type Held} from './connections.js';
 import type {Fate} from './fate.js';
@@ -346,15 +346,23 @@ export class OwnBranch {
   async #prepareAndVote(sql: string, vote: OwnVote): Promise<void> {
     const {fate: {signal}, held: {driver: {runWatched}, session}} = this;
     const {position} = this.#sql.steps;
-    const watched = runWatched && await this.#within(() => runWatched(position ? `${sql}; ${position}` : sql), signal);
+    const watched = runWatched && await this.#within(() => runWatched(position ? `${sql}; ${position}` : sql), signal)
+      .catch((error: unknown) => {
+        if (position) vote.dropEvidence();  // If that statement has failed, it would abort every transaction.
+        throw error;
+      });
     const rows = watched ? watched.firstRows : await this.run(sql, signal);
     if (this.#tentativeMark) session.noteMarked(this.#tentativeMark);
     vote.warned = watched?.warned ?? false;
     vote.readCheck(rows, 'PREPARE');
-    if (!position) return;
-    if (watched) vote.readPosition(watched.lastRows);
-    // The branch is prepared, so a failure only leaves the vote to the agent.
-    else await this.run(position, signal).then((found) => { vote.readPosition(found); }, ignore);
+    if (position && watched) {
+      vote.readPosition(watched.lastRows);
+    } else if (position) {
+      await this.run(position, signal).then((found) => { vote.readPosition(found); }, (error: unknown) => {
+        warn(`${this.resource}: the position of a prepared branch could not be read, so the agent will vote`, error);
+      });
+    }
+    if (vote.ticket) session.noteOwnVote();
   }
 
   /** A reset between two transactions removes the mark, and must not cost the second one. The agent votes for it. */

@@ -38,7 +38,7 @@ export class OwnVote {
     this.#token = mark === this.#mark && token ? token : undefined;
     if (token === undefined) return;  // The agent must verify this branch, but the mark may be intact.
     if (mark !== this.#mark) this.#loseMark();
-    else if (token === '' && before === 'PREPARE') this.session.evidence.delete(this.verifier);
+    else if (token === '' && before === 'PREPARE') this.dropEvidence();
   }
 
   readPosition(rows: unknown): void {
@@ -46,6 +46,9 @@ export class OwnVote {
     if (mark !== this.#mark) this.#loseMark();
     else if (position) this.#position = position;
   }
+
+  /** The agent then verifies the session's next branch. */
+  dropEvidence(): void { this.session.evidence.delete(this.verifier); }
 
   /** Keeps the evidence from the agent's vote on this branch. */
   verify(evidence: string): void {

@@ -84,6 +84,9 @@ export class Session {
     this.noteMarked('');
   }
 
+  /** Only consecutive losses end its own votes. */
+  noteOwnVote(): void { this.#losses = 0; }
+
   noteMarked(sql: string): void {
     this.markedBy = sql;
     this.evidence.clear();

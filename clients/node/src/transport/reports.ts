@@ -1,24 +1,33 @@
-// The news that this process has committed branches on its own connections: it rides in the next call
-// that goes to the coordinators anyway, or goes out alone when none comes. A lost report costs no more
-// than the coordinator's finish_grace: the agent then looks, and finds the branch committed.
+// Reports the branches that this process has committed. A report travels with the next call to the coordinators,
+// or alone if none follows.
 import {ReportFinished} from '../generated/messages.js';
 import {Deadline} from '../values/time.js';
-import {clearTimeout, setTimeout} from '../values/timers.js';
+import {clearTimeout, performance, setTimeout} from '../values/timers.js';
 import {groupOf, type Coordinators} from './coordinators.js';
+import {mayAskAgain} from './failure.js';
 
 export const REPORT_FOR_MS = 1000;
 const ALONE_AFTER_MS = 250;  // Well before finish_grace (2 s) has passed.
+// Outlasts an election: only a report tells a new leader the outcome of a one-phase commit.
+const RETRIED_FOR_MS = 30_000;
 const PER_CALL_MAX = 256;
 const WAITING_MAX = 16_384;  // Beyond it new ones are dropped.
 
 export class Reports {
   #waiting: string[] = [];
   #timer: NodeJS.Timeout | undefined;
+  /** Counts from the newest report. */
+  #retryUntil = 0;
 
   /** With `unused` it reports the gtrids of unused transactions instead. */
   constructor(readonly coordinators: Coordinators, readonly field: 'gids' | 'unused' = 'gids') {}
 
   add(gids: readonly string[]): void {
+    if (gids.length > 0 && this.field === 'gids') this.#retryUntil = performance.now() + RETRIED_FOR_MS;
+    this.#queue(gids);
+  }
+
+  #queue(gids: readonly string[]): void {
     this.#waiting.push(...gids.slice(0, WAITING_MAX - this.#waiting.length));
     if (this.#waiting.length === 0 || this.#timer) return;
     this.#timer = setTimeout(() => {
@@ -42,15 +51,19 @@ export class Reports {
   /** Sends those that are waiting now. */
   async flush(): Promise<void> {
     const calls = [];
-    for (let some = this.take(); some.length > 0; some = this.take()) {
-      calls.push(this.coordinators.call(ReportFinished, {[this.field]: some},
-        {giveUp: new Deadline(REPORT_FOR_MS), group: groupOf(some[0] ?? '')}));
-    }
+    for (let some = this.take(); some.length > 0; some = this.take()) calls.push(this.#send(some));
     await Promise.all(calls);
+  }
+
+  async #send(ids: string[]): Promise<void> {
+    const {failure} = await this.coordinators.call(ReportFinished, {[this.field]: ids},
+      {giveUp: new Deadline(REPORT_FOR_MS), group: groupOf(ids[0] ?? '')});
+    if (failure && mayAskAgain(failure) && performance.now() < this.#retryUntil) this.#queue(ids);
   }
 
   close(): Promise<void> {
     clearTimeout(this.#timer);
+    this.#retryUntil = 0;
     return this.flush();
   }
 }

@@ -31,6 +31,7 @@ class FinishedJoin:
         self._token = token
         self._can_ask = tracked  # Whether the leader answers AwaitJoin.
         self._result: Optional[Result] = None
+        self._committed: List[str] = []
 
     def start(self, pending: callbacks.Callbacks, remaining: float) -> None:
         """Returns at once. `remaining`: seconds until the transaction's deadline."""
@@ -106,15 +107,14 @@ class FinishedJoin:
             await io.together([branch.roll_back() for branch in branches], pausing)
         elif result is not None and result.committed and branches:
             done = await io.together([branch.commit() for branch in branches], pausing)
-            await self._shared.reports.add_and_send(
-                self._gtrid, [branch.own.gid for branch, ok in zip(branches, done) if ok])
+            self._committed = [branch.own.gid for branch, ok in zip(branches, done) if ok]
             for branch, ok in zip(branches, done):
                 if not ok:
                     log.warning("%s: this service could not commit branch %s, so the agent will",
                                 branch.own.resource, branch.own.gid)
 
     async def _leave(self) -> None:
-        """Releases the unfinished branches, and returns all connections."""
+        """Returns all connections, reports the committed branches and releases the others."""
         held, self.held = self.held, {}
         try:
             for branch in held:
@@ -122,6 +122,8 @@ class FinishedJoin:
                 if branch.untouched:
                     self.released.append(branch.own.gid)
                 await branch.give_back()
+            # The caller's next request may arrive as soon as the commit is reported.
+            await self._shared.reports.report(self._gtrid, self._committed)
             if self.released and self._can_ask:
                 await self._ask(0)
             if missing := {branch.own.gid for branch in held if branch.missing}:

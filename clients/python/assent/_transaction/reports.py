@@ -5,7 +5,7 @@ import threading
 import time
 import weakref
 from collections import defaultdict
-from typing import Any, Dict, Iterable, List, Sequence
+from typing import Any, Dict, Iterable, List
 
 from .._branch import scope
 from .._transport.coordinators import Coordinators, is_transient
@@ -70,12 +70,10 @@ class Reports:
         """For a caller that depends on the end of this transaction."""
         await self._send(self._coordinators, group_of(gtrid), [], _RETRIED_FOR)
 
-    async def add_and_send(self, gtrid: str, gids: Sequence[str]) -> None:
-        """For a called service, whose caller waits for the report."""
-        if gids:
-            with self._lock:
-                self._finished[group_of(gtrid)].update(dict.fromkeys(gids, time.monotonic()))
-            await self.send_now(gtrid)
+    async def report(self, gtrid: str, gids: Iterable[str]) -> None:
+        """Returns when the leader has these gids. In the queue, another call could delay them."""
+        if finished := dict.fromkeys(gids, time.monotonic()):
+            await self._call(self._coordinators, group_of(gtrid), finished, [], _RETRIED_FOR)
 
     async def send_all(self) -> None:
         for group in list(self._finished):
@@ -109,17 +107,24 @@ class Reports:
                     retry_for: float) -> None:
         finished = self.take(group)
         while finished or unused:
-            request = ReportFinishedRequest(gids=list(finished), unused=unused[:_PER_CALL_MAX])
-            try:
-                await coordinators.call("ReportFinished", request, time.monotonic() + _TIMEOUT,
-                                        is_transient, group=group)
-            except CallFailed as failed:
-                if is_transient(failed.failure):
-                    self.put_back(group, {gid: since for gid, since in finished.items()
-                                          if time.monotonic() - since < retry_for})
+            if not await self._call(coordinators, group, finished, unused[:_PER_CALL_MAX],
+                                    retry_for):
                 return
             unused = unused[_PER_CALL_MAX:]
             finished = self.take(group) if len(finished) == _PER_CALL_MAX else {}
+
+    async def _call(self, coordinators: Coordinators, group: str, finished: Finished,
+                    unused: List[str], retry_for: float) -> bool:
+        request = ReportFinishedRequest(gids=list(finished), unused=unused)
+        try:
+            await coordinators.call("ReportFinished", request, time.monotonic() + _TIMEOUT,
+                                    is_transient, group=group)
+        except CallFailed as failed:
+            if is_transient(failed.failure):
+                self.put_back(group, {gid: since for gid, since in finished.items()
+                                      if time.monotonic() - since < retry_for})
+            return False
+        return True
 
 
 _all: "weakref.WeakSet[Reports]" = weakref.WeakSet()

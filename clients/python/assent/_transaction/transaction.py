@@ -254,9 +254,10 @@ class TransactionCore(Unit):
         gids = {own.gid for own, committed in zip(used, done) if committed}
         if not gids:
             return result
-        self.shared.reports.add(self.gtrid, gids)
         if self.locking:  # Its locks are held until the report arrives.
-            await self.shared.reports.send_now(self.gtrid)
+            await self.shared.reports.report(self.gtrid, gids)
+        else:
+            self.shared.reports.add(self.gtrid, gids)
         known = _without(result, gids)
         if known.heuristic or not (known.pending and all(done) and self._options.wait_applied):
             return known

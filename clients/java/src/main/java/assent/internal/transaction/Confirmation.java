@@ -9,7 +9,6 @@ import assent.internal.transport.CallFailure;
 import assent.internal.transport.Verb;
 import assent.v1.TransactionServiceOuterClass.Branch;
 import assent.v1.TransactionServiceOuterClass.BranchState;
-import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -40,20 +39,17 @@ final class Confirmation {
   }
 
   Result await(Function<Set<String>, Result> commitAgain) {
-    committed.forEach(gid -> cluster.reports.add(decided.gtrid(), gid));
-    Result known = withoutCommitted(decided);
-    if (committed.isEmpty() && missing.isEmpty() || known.pending().isEmpty() && !unit.locking
-        && missing.isEmpty()) {
-      return known;
-    }
     if (unit.locking || !missing.isEmpty()) { // Its named locks are held until the report arrives.
-      cluster.reports.sendOlderThan(Duration.ZERO);
+      cluster.reports.report(decided.gtrid(), committed);
+    } else {
+      committed.forEach(gid -> cluster.reports.add(decided.gtrid(), gid));
     }
     if (!missing.isEmpty()) {
       return withoutCommitted(verdict(cluster, decided, missing));
     }
-    if (known.pending().isEmpty() || committed.size() < unit.own.usedBranches().size()
-        || !unit.options.waitApplied()) {
+    Result known = withoutCommitted(decided);
+    if (committed.isEmpty() || known.pending().isEmpty()
+        || committed.size() < unit.own.usedBranches().size() || !unit.options.waitApplied()) {
       return known;
     }
     try { // The coordinator did not wait for the agents while it waited for this process.

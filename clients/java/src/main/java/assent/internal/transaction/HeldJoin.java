@@ -102,8 +102,7 @@ final class HeldJoin {
 
   /** A commit that has failed may have had its effect, so its branch is not named as released. */
   private Result confirm(Result decided) {
-    gids(OwnBranch.Finish.COMMITTED).forEach(gid -> cluster.reports.add(join.gtrid, gid));
-    cluster.reports.sendNow(join.gtrid);
+    cluster.reports.report(join.gtrid, gids(OwnBranch.Finish.COMMITTED));
     return Confirmation.verdict(cluster, decided, gids(OwnBranch.Finish.BRANCH_MISSING));
   }
 

@@ -3,6 +3,7 @@ package assent.internal.transport;
 import assent.v1.TransactionServiceOuterClass.ReportFinishedRequest;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -70,9 +71,13 @@ public final class Reports {
     due.forEach(this::send);
   }
 
-  /** Sends the reports of the transaction's group at once. */
-  public void sendNow(String gtrid) {
-    send(Routes.groupOf(gtrid), List.of());
+  /** Returns when the leader has these gids. In the queue, another call could delay them. */
+  public void report(String gtrid, Collection<String> gids) {
+    if (!gids.isEmpty()) {
+      long now = System.nanoTime();
+      call(Routes.groupOf(gtrid), gids.stream().map(gid -> new Finished(gid, now)).toList(),
+          List.of());
+    }
   }
 
   /** Sends everything, before the client closes. */
@@ -85,18 +90,25 @@ public final class Reports {
     List<Finished> finished = take(group);
     while (!finished.isEmpty() || !unused.isEmpty()) {
       int count = Math.min(unused.size(), PER_CALL_MAX);
-      try {
-        coordinators.call(Verb.REPORT_FINISHED, group).send(ReportFinishedRequest.newBuilder()
-            .addAllGids(finished.stream().map(Finished::gid).toList())
-            .addAllUnused(unused.subList(0, count)).build(), TIMEOUT);
-      } catch (CallFailure failure) {
-        if (failure.isTransient()) {
-          putBack(group, finished);
-        }
+      if (!call(group, finished, unused.subList(0, count))) {
         return;
       }
       unused = unused.subList(count, unused.size());
       finished = finished.size() == PER_CALL_MAX ? take(group) : List.of();
+    }
+  }
+
+  private boolean call(String group, List<Finished> finished, List<String> unused) {
+    try {
+      coordinators.call(Verb.REPORT_FINISHED, group).send(ReportFinishedRequest.newBuilder()
+          .addAllGids(finished.stream().map(Finished::gid).toList()).addAllUnused(unused).build(),
+          TIMEOUT);
+      return true;
+    } catch (CallFailure failure) {
+      if (failure.isTransient()) {
+        putBack(group, finished);
+      }
+      return false;
     }
   }
 
