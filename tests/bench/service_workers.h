@@ -11,8 +11,8 @@ namespace assent::bench {
 Result<std::unique_ptr<Worker>> MakeServices(const House& house, int64_t account,
                                              std::optional<Side> called);
 
-// The bare equivalent: the same SQL, a message of one byte for each call to the coordinator, and
-// the bare log for the decision.
+// The bare equivalent: the same SQL, a message of one byte for each call that the service makes
+// before it replies, and the bare log for the decision. AwaitJoin and the reports are omitted.
 Result<std::unique_ptr<Worker>> MakeRawServices(const House& house, int64_t account,
                                                 std::optional<Side> called);
 

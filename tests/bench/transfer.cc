@@ -40,8 +40,8 @@ Result<Worked> Work(const House& house, const Times& times, Crew* crew) {
   Result<std::vector<Tally>> tallies = Internal("not finished");
   std::thread working([&] { tallies = crew->Work(times); });
   std::this_thread::sleep_until(times.measure_from);
-  auto connections_before = CountConnections(house);
   auto before = ReadProcessorTime(house, crew->pid());
+  auto connections_before = CountConnections(house);
   std::this_thread::sleep_until(times.end);
   auto after = ReadProcessorTime(house, crew->pid());
   auto connections_after = CountConnections(house);

@@ -48,8 +48,8 @@ def _add_caller_routes(service: Service, threads: int) -> None:
         for peer in peers:
             peer.post("/", order)
         branch.prepare()
-        # The decision must survive the loss of a host, as Assent's does. One autocommitted row is
-        # the least that achieves this: one round trip, and one fsync on the primary and standby.
+        # The decision must survive the loss of a host, as Assent's does. One autocommitted row
+        # costs one round trip, and one fsync on the primary and on the standby.
         branch.connection.exec_driver_sql("INSERT INTO decisions VALUES (%s)", (order["id"],))
         commits = [executor.submit(peer.post, "/commit", order["id"]) for peer in peers]
         branch.commit()

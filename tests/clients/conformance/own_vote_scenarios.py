@@ -2,7 +2,7 @@
 import os
 import uuid
 from functools import partial
-from typing import Any, Callable, List
+from typing import Any, Callable, List, Optional
 
 from cluster import wait_until
 from deployments import LONG_MS
@@ -35,11 +35,17 @@ class _Replicated(Scenario):
         app.finish()
         return row
 
-    def verify(self, transaction: Callable[[], str]) -> None:
-        """The first transaction may precede the server's check, and the third may have been begun
-        with the second one's commit."""
-        for _ in range(3):
-            transaction()
+    def verify(self, transaction: Callable[[], str]) -> str:
+        """Repeats it until the agent neither votes nor commits for it. Returns that row."""
+        def requests() -> List[int]:
+            return self.servers.metric(
+                r'assent_link_messages_total\{direction="out",kind="(?:prepare|commit)".*')
+
+        def without_agent() -> Optional[str]:
+            before, row = requests(), transaction()
+            return row if requests() == before != [0] else None
+
+        return str(wait_until("the sessions vote for themselves", without_agent))
 
     def stored(self, row: str) -> List[bool]:
         return [bool(server.run(f"SELECT 1 FROM entries WHERE id = '{row}'"))
@@ -63,17 +69,14 @@ class OwnVotes(_Replicated):
         self.assert_needs_no_agent(lambda: self.commit(app, [MY]), [False, True])
 
     def test_promoted_transaction_needs_no_agent(self) -> None:
-        self.needs("warnings")
         app = self.application()
         for own in ([PG, MY], [MY, PG]):
             self.assert_needs_no_agent(partial(self.commit, app, own, local_first=True),
                                        [True, True])
 
     def test_join_needs_no_agent(self) -> None:
-        self.needs("warnings")
         caller = self.application()
         service = self.application(lend={"size": 1, "held_max": 64, "hold_ms": LONG_MS})
-        sessions = []
 
         def call() -> str:
             row = uuid.uuid4().hex
@@ -81,20 +84,12 @@ class OwnVotes(_Replicated):
             self.put(caller, row, PG)
             service.join(caller, [MY])
             self.put(service, row, MY)
-            sessions.append(service.call("query", resource=MY, sql="SELECT CONNECTION_ID()"))
             service.finish()
             caller.finish()
             return row
 
-        def session_is_kept() -> bool:
-            """A client that can't observe its pool releases a session after 50 ms."""
-            self.verify(call)
-            return len(set(sessions[-3:])) == 1 and bool(self.servers.second.run(
-                f"SELECT 1 FROM information_schema.processlist WHERE id = {sessions[-1]}"))
-
-        wait_until("the service has kept its session", session_is_kept)
-        with frozen(self.servers.agent_pid()):
-            self.assertEqual(self.stored(call()), [True, True])
+        # A frozen agent could hang it: some clients release a session that was held for 50 ms.
+        self.assertEqual(self.stored(self.verify(call)), [True, True])
 
 
 class OwnVotesWithoutStandby(_Replicated):

@@ -89,11 +89,13 @@ func (b *bank) close() {
 }
 
 func (b *bank) transfer(t transfer) error {
-	return b.caller.client.Scope(context.Background(), func(ctx context.Context) error {
+	var tx *assent.Tx
+	err := b.caller.client.Scope(context.Background(), func(ctx context.Context) error {
+		tx = assent.FromContext(ctx)
 		if err := b.caller.write(ctx, t); err != nil || len(b.called.ledgers) == 0 {
 			return err
 		}
-		header, err := assent.FromContext(ctx).Header()
+		header, err := tx.Header()
 		if err != nil {
 			return err
 		}
@@ -102,4 +104,8 @@ func (b *bank) transfer(t transfer) error {
 			return b.called.write(tx.Context(), t)
 		})
 	})
+	if err == nil && !tx.Status().Applied {
+		return fmt.Errorf("the transfer was not applied: %+v", tx.Status())
+	}
+	return err
 }

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import {execFileSync, spawn} from 'node:child_process';
 import {once} from 'node:events';
-import {chmodSync, mkdtempSync, readdirSync, rmSync} from 'node:fs';
+import {chmodSync, mkdtempSync, rmSync} from 'node:fs';
 import {tmpdir} from 'node:os';
 import mysql from 'mysql2/promise';
 import pg from 'pg';
@@ -12,7 +12,7 @@ import {ignore, insert, MARIADB_URL, outside, test, waitUntil} from './fixture.m
 import {AGENT_VOTES, meter} from './meter.mjs';
 import {relayTo} from './relay.mjs';
 
-const PROGRAMS = `/usr/lib/postgresql/${Math.max(...readdirSync('/usr/lib/postgresql').map(Number))}/bin`;
+const PROGRAMS = execFileSync('pg_config', ['--bindir'], {encoding: 'utf8'}).trim();
 const SETPRIV = [...process.getuid() === 0 ? ['--reuid=nobody', '--regid=nogroup', '--clear-groups'] : [],
   '--pdeathsig', 'QUIT'];
 const TWO_PHASES = ['BEGIN', 'work', 'PREPARE', 'COMMIT PREPARED'];
@@ -66,7 +66,12 @@ async function testOwnVotes(t, {url, rows, standby}) {
   const both = {pg: TWO_PHASES, my: TWO_PHASES, decisions: 1};
   const transfer = () => client.transaction({connections: pools}, write('bank_pg', 'bank_my'));
   const steady = (name, transaction, expected) => t.test(name, async () => {
-    for (let warmUp = 0; warmUp < 3; ++warmUp) await transaction();
+    await waitUntil(async () => {
+      const before = await metric(AGENT_VOTES);
+      await transaction();
+      return await metric(AGENT_VOTES) === before;
+    });
+    for (let warmUp = 0; warmUp < 2; ++warmUp) await transaction();  // The next one is then begun ahead.
     await costs(transaction, {...both, ...expected});
   });
 
