@@ -77,12 +77,11 @@ BranchStatements StatementsFor(const Kind& kind, const Gid& gid, const BranchTer
   }
   if (kind.tag != nullptr) statements.tag = kind.tag(terms.remaining);
   kind.add_steps(gid, &statements);
-  if (terms.promotion) {
-    kind.promote(gid, *terms.promotion, &statements);
-  } else if (terms.plans && statements.prepare_tells) {
+  if (terms.plans && statements.prepare_tells) {
     steps.prepare_check_plan = WithGidParameter(statements.prepare.front(), gid);
     steps.one_phase_check_plan = WithGidParameter(statements.one_phase_check, gid);
   }
+  if (terms.promotion) kind.promote(gid, *terms.promotion, &statements);
   return statements;
 }
 

@@ -86,17 +86,20 @@ Status CheckPromotion(const Kind& kind, const std::string& local_name) {
 
 // ROLLBACK TO SAVEPOINT would undo a setting or a cursor, but not the transaction's start time.
 void PromoteOnPostgres(const Gid& gid, const Promotion& /*promotion*/, BranchStatements* to) {
+  constexpr std::string_view kGidSetting = "current_setting('assent.gid', true)";
   ReplaceInEndings(
-      "current_setting('assent.gid', true)",
+      kGidSetting,
       Concat({"(CASE ", kTransactionStartSql, " WHEN '{}' THEN ", PostgresLiteral(gid), " END)"}),
       to);
   BranchSteps& steps = to->steps;
+  ReplaceInSql(kGidSetting, std::string(kTransactionStartSql), &steps.prepare_check_plan);
   steps = {.commit = std::move(steps.commit),
            .rollback = std::move(steps.rollback),
            .promote = std::exchange(to->tag, {}),
            .other_session_token = std::move(steps.other_session_token),
            .marker_check = std::move(steps.marker_check),
            .ended_token = std::move(steps.ended_token),
+           .prepare_check_plan = std::move(steps.prepare_check_plan),
            .position = std::move(steps.position)};
   steps.promote.push_back(Concat({"SELECT ", kTransactionStartSql}));
   to->begin.clear();

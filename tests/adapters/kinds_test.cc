@@ -122,6 +122,17 @@ TEST(KindsTest, OnlyAVerifiedSessionReadsAPosition) {
       << "released clients take a marked XA branch for MariaDB's";
 }
 
+TEST(KindsTest, PlanOfAPromotedBranchIsTheSameForEveryTransaction) {
+  BranchTerms terms = TermsOfSession(PositionUse::kRead);
+  terms.plans = true;
+  terms.promotion = Promotion{};
+  const std::string plan =
+      StatementsFor(*FindKind("postgresql"), kGid, terms).steps.prepare_check_plan;
+  EXPECT_NE(plan.find("now()), 'hex') = $1"), std::string::npos) << plan;
+  EXPECT_EQ(plan.find("{}"), std::string::npos) << plan;
+  EXPECT_EQ(plan.find(ToString(kGid)), std::string::npos) << plan;
+}
+
 TEST(KindsTest, VerifiedSessionChecksItsRoleButNotItsDatabase) {
   const auto check = [](PositionUse use) {
     return StatementsFor(*FindKind("postgresql"), kGid, TermsOfSession(use)).prepare.front();

@@ -1024,7 +1024,8 @@ type BranchSteps struct {
 	// After `abandon`: fails like `marker_check` if the session has that trace.
 	TraceCheck string `protobuf:"bytes,15,opt,name=trace_check,json=traceCheck,proto3" json:"trace_check,omitempty"`
 	// With `prepare_tells` and AppHeld.plans: the first statement of `prepare`, and
-	// `one_phase_check`, with $1 (text) in place of the gid.
+	// `one_phase_check`, with $1 (text) in place of the gid. A promoted branch has only the first,
+	// and its $1 is the value that `promote` has returned.
 	PrepareCheckPlan  string `protobuf:"bytes,16,opt,name=prepare_check_plan,json=prepareCheckPlan,proto3" json:"prepare_check_plan,omitempty"`
 	OnePhaseCheckPlan string `protobuf:"bytes,17,opt,name=one_phase_check_plan,json=onePhaseCheckPlan,proto3" json:"one_phase_check_plan,omitempty"`
 }

@@ -185,14 +185,15 @@ class Member(OwnBranch):
         # On PostgreSQL a rollback removes this mark, so only a vote shows that it has lasted.
         if mark and not (session.evidence if self.driver.tells else session.marked):
             plain = [mark, *plain]
-        for sql in self._combined(plain) if plain else ():
-            await self.driver.run(self._io, sql)
-        session.marked |= bool(mark)
-        if self.driver.tells:
-            identity = await self.driver.tell(self._io, steps[-1:])
+        if self.driver.tells:  # One text, whose first statement returns the value.
+            identity = await self.driver.tell(self._io, [steps[-1], *plain])
             if not identity:
                 raise ValueError("the database did not identify the transaction")
             _substitute(self._promotion.statements, identity)
+        else:
+            for sql in self._combined(plain):
+                await self.driver.run(self._io, sql)
+        session.marked |= bool(mark)
 
     def _begin_statements(self) -> List[str]:
         if not self._transaction.implicit:

@@ -1,10 +1,13 @@
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import assent.Action;
 import assent.AssentDataSource;
 import com.zaxxer.hikari.HikariDataSource;
+import jakarta.transaction.HeuristicMixedException;
+import java.sql.Connection;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.Future;
@@ -13,6 +16,7 @@ import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.postgresql.PGConnection;
 
 /** Counts the round trips of JTA transactions on pooled connections. */
 final class ShortPathTest extends Bank {
@@ -71,6 +75,21 @@ final class ShortPathTest extends Bank {
       tx.gtrid();
       run(my, insert("r" + serial++));
     }));
+  }
+
+  @Test
+  void plannedCheckOfAPromotedBranchDetectsAReplacedTransaction() throws Exception {
+    connect(options().localFirst(true).promotionTimeout(HANG));
+    assertReaches(List.of(4, 4, 1, 0), () -> roundTrips(pg, my));
+    manager.begin();
+    write("a");
+    try (Connection connection = pg.getConnection()) {
+      ((Connection) connection.unwrap(PGConnection.class)).createStatement()
+          .execute("ROLLBACK AND CHAIN");
+    }
+    assertThrows(HeuristicMixedException.class, manager::commit);
+    assertTrue(relays.get(PG).takeRequests().toString().contains("EXECUTE assent_"));
+    assertEquals(List.of(), observe(MY, "SELECT id FROM kept WHERE id = 'a'"));
   }
 
   @Test

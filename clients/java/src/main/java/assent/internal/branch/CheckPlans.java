@@ -20,8 +20,8 @@ final class CheckPlans {
   private final Map<String, String> names = new HashMap<>(); // By text.
   private int misses;
 
-  /** SQL with the effect and the result of the check. The plan has $1 in place of the gid. */
-  String sqlFor(String check, String plan, String gid) {
+  /** SQL with the effect and the result of the check. {@code identity} is the plan's $1. */
+  String sqlFor(String check, String plan, String identity) {
     if (misses >= MISSES_MAX || names.size() >= PLANS_MAX || plan.isEmpty()) {
       return check;
     }
@@ -32,7 +32,7 @@ final class CheckPlans {
       names.put(plan, name);
       definition = "PREPARE " + name + "(text) AS " + plan + "; ";
     }
-    return "SAVEPOINT assent_check; " + definition + "EXECUTE " + name + "('" + gid
+    return "SAVEPOINT assent_check; " + definition + "EXECUTE " + name + "('" + identity
         + "'); RELEASE assent_check";
   }
 

@@ -16,6 +16,7 @@ import java.util.List;
  */
 final class PostgresqlBranchSql extends BranchSql {
   private final List<String> unsent = new ArrayList<>(); // The steps that begin the branch.
+  private String identity; // Of a promoted transaction.
   private boolean poolAutoCommit;
   private boolean marked;
   private boolean trapped;
@@ -78,7 +79,7 @@ final class PostgresqlBranchSql extends BranchSql {
   @Override
   void promote() throws SQLException {
     markPending = checkAndMark();
-    String identity = query(String.join("; ", steps.getPromoteList())).last();
+    identity = query(String.join("; ", steps.getPromoteList())).last();
     if (identity.isEmpty()) {
       throw new SQLException("the steps of the promotion did not identify the transaction");
     }
@@ -187,7 +188,8 @@ final class PostgresqlBranchSql extends BranchSql {
   private Answer runChecked(List<String> before, List<String> sql, String plan)
       throws SQLException {
     before.add(session.mayVote() && lease.driver().allowsSqlPlans()
-        ? session.plans().sqlFor(sql.get(0), plan, gid) : sql.get(0));
+        ? session.plans().sqlFor(sql.get(0), plan, identity == null ? gid : identity)
+        : sql.get(0));
     before.addAll(sql.subList(1, sql.size()));
     try {
       return query(String.join("; ", before));
