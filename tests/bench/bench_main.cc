@@ -201,7 +201,8 @@ int main(int argc, char** argv) {
   transfer.Add("mysql", &arguments.mysql, "Use MySQL 9 in place of MariaDB");
   transfer
       .Add("warmup", &arguments.warmup,
-           "Seconds for which a mode of another language runs first. Default: 50 for Java, else 3")
+           "Seconds for which a mode of another language runs first. Default: until its JIT "
+           "compiler is idle")
       .Between(0, 3600);
   transfer.Add("coordinators", &arguments.coordinators, "Number of coordinator nodes")
       .Between(1, 5);

@@ -2,6 +2,7 @@
 
 #include <unistd.h>
 
+#include <filesystem>
 #include <sstream>
 #include <utility>
 #include <vector>
@@ -44,6 +45,18 @@ Result<Ticks> ParseStat(const std::string& stat) {
     return InvalidArgument("invalid /proc/PID/stat: " + stat);
   }
   return Ticks{user + system, children_user + children_system};
+}
+
+std::chrono::milliseconds ReadCompilerTime(pid_t jvm) {
+  long ticks = 0;
+  std::error_code error;
+  for (const auto& task :
+       std::filesystem::directory_iterator("/proc/" + std::to_string(jvm) + "/task", error)) {
+    const std::string stat = test_support::ReadFile(task.path() / "stat");
+    if (stat.find(" CompilerThre") == std::string::npos) continue;
+    if (auto one = ParseStat(stat); one.ok()) ticks += one->own;
+  }
+  return std::chrono::milliseconds(ticks * 1000 / sysconf(_SC_CLK_TCK));
 }
 
 Result<Figures> ReadProcessorTime(const House& house, pid_t client) {

@@ -24,10 +24,9 @@ using test_support::Rows;
 
 constexpr int64_t kInitialBalance = 1'000'000'000;
 constexpr milliseconds kSettle{20'000};
-// Java compiles what has run often. Until then it is several times slower.
-constexpr milliseconds kJavaWarmup{50'000};
-constexpr milliseconds kScriptWarmup{3'000};
-constexpr int kWarmupWorkers = 8;
+constexpr milliseconds kWarmupStep{5'000};
+// More would starve a JIT compiler on a small machine.
+constexpr int kWarmupWorkers = 3;
 
 // What one measurement brought, with the processors' time while it was measured.
 struct Worked {
@@ -222,6 +221,20 @@ Status Bench::CheckOne(const std::string& database, const Result<Rows>& transfer
   return Ok();
 }
 
+// Without a `length`, it lasts until the runner's JIT compiler, if any, is almost idle.
+Status WarmUp(Bench& bench, const Mode& mode, pid_t runner, milliseconds length) {
+  if (length.count() > 0) return bench.Measure(mode, kWarmupWorkers, length).status();
+  constexpr int kStepsMax = 60;
+  for (int step = 0; step < kStepsMax; ++step) {
+    const milliseconds before = ReadCompilerTime(runner);
+    if (auto done = bench.Measure(mode, kWarmupWorkers, kWarmupStep); !done.ok()) {
+      return done.status();
+    }
+    if (ReadCompilerTime(runner) - before < kWarmupStep / 20) return Ok();
+  }
+  return Unavailable("the JIT compiler is still busy: pass --warmup to measure regardless");
+}
+
 }  // namespace
 
 Result<std::vector<Measurement>> RunTransfer(const TransferOptions& options,
@@ -237,10 +250,10 @@ Result<std::vector<Measurement>> RunTransfer(const TransferOptions& options,
     if (!started.ok()) return started.status();
     runners.push_back(*std::move(started));
     house->runners[mode.name] = runners.back().get();
-    milliseconds warmup = mode.name.starts_with("java-") ? kJavaWarmup : kScriptWarmup;
-    if (options.runner_warmup.count() > 0) warmup = options.runner_warmup;
-    auto warmed = bench.Measure(mode, kWarmupWorkers, warmup);
-    if (!warmed.ok()) return Unavailable(mode.name + ", warm-up: " + warmed.status().message());
+    if (Status warmed = WarmUp(bench, mode, runners.back()->pid(), options.runner_warmup);
+        !warmed.ok()) {
+      return Unavailable(mode.name + ", warm-up: " + warmed.message());
+    }
   }
 
   std::vector<std::pair<Mode, Bench*>> turns;

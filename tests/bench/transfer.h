@@ -19,7 +19,7 @@ struct TransferOptions {
   std::chrono::milliseconds length{
       5'000};  // Of one measurement; a fifth of it, before, is warm-up.
   int rounds = 3;
-  std::chrono::milliseconds runner_warmup{0};  // 0: the default for the runner's language.
+  std::chrono::milliseconds runner_warmup{0};  // 0: until its JIT compiler is idle.
   HouseOptions house;
   // Between every two programs. Distance (tests/bench/distance.h) has put it there already.
   std::chrono::microseconds delay{0};
