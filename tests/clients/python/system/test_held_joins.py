@@ -32,7 +32,7 @@ PG, MY = RESOURCES = "bank_pg", "bank_my"
 ALIASES = {PG: "default", MY: "stock"}
 JOIN = "Begin StartJoin AddBranch FinishJoin AwaitJoin Commit ReportFinished"
 SAVEPOINTS = "begin savepoint insert savepoint prepare commit"
-PROMOTED = "begin insert other other"
+PROMOTED = "begin insert other"
 Headers = Dict[str, str]
 _labels = map(str, itertools.count())  # A new label prevents a Begin ahead.
 
