@@ -155,7 +155,7 @@ class Coordinators {
 
   // Of the branches that this process committed by itself.
   FinishedReports& reports() { return reports_; }
-  // Sends a report at once. After a transient error, FinishedReports may retry its gids.
+  // Sends a report at once. After a transient error, its gids are queued for a retry.
   void Report(v1::ReportFinishedRequest report);
   // Their capacity is the number of sessions.
   BackgroundJobs& held_joins() { return held_joins_; }

@@ -23,7 +23,6 @@ FinishedReports::~FinishedReports() {
 
 void FinishedReports::Add(std::string gid) {
   MutexLock lock(mutex_);
-  newest_ = clock_.Now();
   AddOne(std::move(gid));
 }
 
@@ -39,8 +38,12 @@ void FinishedReports::PutBack(const Gids& finished) {
 
 void FinishedReports::RetryLater(const Gids& finished) {
   MutexLock lock(mutex_);
-  if (clock_.Now() - newest_ >= kRetriedFor) return;
-  for (const std::string& gid : finished) AddOne(gid);
+  const MonotonicTime now = clock_.Now();
+  for (const std::string& gid : finished) {
+    if (now - first_failure_.try_emplace(gid, now).first->second < kRetriedFor) AddOne(gid);
+  }
+  std::erase_if(first_failure_,
+                [now](const auto& entry) { return now - entry.second >= 2 * kRetriedFor; });
 }
 
 void FinishedReports::SendLater() {

@@ -5,6 +5,7 @@
 
 #include <chrono>
 #include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <thread>
@@ -48,8 +49,7 @@ class FinishedReports {
   void Take(Gids* finished) EXCLUDES(mutex_);
   // That call failed: they are still to be reported. Reporting twice is harmless.
   void PutBack(const Gids& finished) EXCLUDES(mutex_);
-  // A call of their own has failed. They are queued again, unless the newest report is older than
-  // kRetriedFor.
+  // A call of their own has failed. Each is queued again, for kRetriedFor from its first failure.
   void RetryLater(const Gids& finished) EXCLUDES(mutex_);
   // `send` is to be called within about kWaitMax, whether there are reports or not.
   void SendLater() EXCLUDES(mutex_);
@@ -65,8 +65,8 @@ class FinishedReports {
   Mutex mutex_;
   CondVar changed_;
   std::vector<std::string> waiting_ GUARDED_BY(mutex_);
-  MonotonicTime oldest_ GUARDED_BY(mutex_);    // When the oldest of them came.
-  MonotonicTime newest_ GUARDED_BY(mutex_){};  // Of the last Add.
+  MonotonicTime oldest_ GUARDED_BY(mutex_);  // When the oldest of them came.
+  std::map<std::string, MonotonicTime> first_failure_ GUARDED_BY(mutex_);  // By gid.
   // When the thread looks again. Nothing: it waits for a first report.
   std::optional<MonotonicTime> due_ GUARDED_BY(mutex_);
   bool closed_ GUARDED_BY(mutex_) = false;

@@ -19,19 +19,15 @@ class Reports {
     field;
     #waiting = [];
     #timer;
-    /** Counts from the newest report. */
-    #retryUntil = 0;
+    #closed = false;
+    /** By gid, oldest first. */
+    #firstFailure = new Map();
     /** With `unused` it reports the gtrids of unused transactions instead. */
     constructor(coordinators, field = 'gids') {
         this.coordinators = coordinators;
         this.field = field;
     }
     add(gids) {
-        if (gids.length > 0 && this.field === 'gids')
-            this.#retryUntil = timers_js_1.performance.now() + RETRIED_FOR_MS;
-        this.#queue(gids);
-    }
-    #queue(gids) {
         this.#waiting.push(...gids.slice(0, WAITING_MAX - this.#waiting.length));
         if (this.#waiting.length === 0 || this.#timer)
             return;
@@ -61,12 +57,24 @@ class Reports {
     }
     async #send(ids) {
         const { failure } = await this.coordinators.call(messages_js_1.ReportFinished, { [this.field]: ids }, { giveUp: new time_js_1.Deadline(exports.REPORT_FOR_MS), group: (0, coordinators_js_1.groupOf)(ids[0] ?? '') });
-        if (failure && (0, failure_js_1.mayAskAgain)(failure) && timers_js_1.performance.now() < this.#retryUntil)
-            this.#queue(ids);
+        if (failure && (0, failure_js_1.mayAskAgain)(failure) && this.field === 'gids' && !this.#closed)
+            this.#retryLater(ids);
+    }
+    #retryLater(gids) {
+        const now = timers_js_1.performance.now();
+        for (const gid of gids)
+            if (!this.#firstFailure.has(gid))
+                this.#firstFailure.set(gid, now);
+        this.add(gids.filter((gid) => now - (this.#firstFailure.get(gid) ?? now) < RETRIED_FOR_MS));
+        for (const [gid, at] of this.#firstFailure) {
+            if (now - at < 2 * RETRIED_FOR_MS)
+                break;
+            this.#firstFailure.delete(gid);
+        }
     }
     close() {
         (0, timers_js_1.clearTimeout)(this.#timer);
-        this.#retryUntil = 0;
+        this.#closed = true;
         return this.flush();
     }
 }

@@ -16,18 +16,14 @@ const WAITING_MAX = 16_384;  // Beyond it new ones are dropped.
 export class Reports {
   #waiting: string[] = [];
   #timer: NodeJS.Timeout | undefined;
-  /** Counts from the newest report. */
-  #retryUntil = 0;
+  #closed = false;
+  /** By gid, oldest first. */
+  readonly #firstFailure = new Map<string, number>();
 
   /** With `unused` it reports the gtrids of unused transactions instead. */
   constructor(readonly coordinators: Coordinators, readonly field: 'gids' | 'unused' = 'gids') {}
 
   add(gids: readonly string[]): void {
-    if (gids.length > 0 && this.field === 'gids') this.#retryUntil = performance.now() + RETRIED_FOR_MS;
-    this.#queue(gids);
-  }
-
-  #queue(gids: readonly string[]): void {
     this.#waiting.push(...gids.slice(0, WAITING_MAX - this.#waiting.length));
     if (this.#waiting.length === 0 || this.#timer) return;
     this.#timer = setTimeout(() => {
@@ -58,12 +54,22 @@ export class Reports {
   async #send(ids: string[]): Promise<void> {
     const {failure} = await this.coordinators.call(ReportFinished, {[this.field]: ids},
       {giveUp: new Deadline(REPORT_FOR_MS), group: groupOf(ids[0] ?? '')});
-    if (failure && mayAskAgain(failure) && performance.now() < this.#retryUntil) this.#queue(ids);
+    if (failure && mayAskAgain(failure) && this.field === 'gids' && !this.#closed) this.#retryLater(ids);
+  }
+
+  #retryLater(gids: readonly string[]): void {
+    const now = performance.now();
+    for (const gid of gids) if (!this.#firstFailure.has(gid)) this.#firstFailure.set(gid, now);
+    this.add(gids.filter((gid) => now - (this.#firstFailure.get(gid) ?? now) < RETRIED_FOR_MS));
+    for (const [gid, at] of this.#firstFailure) {
+      if (now - at < 2 * RETRIED_FOR_MS) break;
+      this.#firstFailure.delete(gid);
+    }
   }
 
   close(): Promise<void> {
     clearTimeout(this.#timer);
-    this.#retryUntil = 0;
+    this.#closed = true;
     return this.flush();
   }
 }

@@ -359,7 +359,7 @@ class Asyncpg(Postgresql):
             with exempt(self.connection):
                 return _stored(await self.connection.fetchval(_SHOW_TOLD), prefix)
         except Exception:
-            if len(statements) == 1:
+            if len(statements) == 1 or self.connection.is_in_transaction():
                 raise
             return ""  # After PREPARE, a pooler may have switched to another session.
 
