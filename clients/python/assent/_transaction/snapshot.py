@@ -1,6 +1,6 @@
 """A read-only transaction that sees the same global transactions in all its databases."""
 from contextlib import suppress
-from typing import Sequence
+from typing import Iterable, Sequence
 
 from .._values.options import BeginOptions, SessionOptions
 from ..errors import Error
@@ -30,5 +30,5 @@ class SnapshotCore(TransactionCore):
         with suppress(Error):
             await super()._complete()
 
-    async def _send_commit(self, patience: float) -> Result:
-        return await super()._send_commit(min(patience, self.shared.patience.rollback))
+    async def _send_commit(self, patience: float, committed: Iterable[str] = ()) -> Result:
+        return await super()._send_commit(min(patience, self.shared.patience.rollback), committed)
