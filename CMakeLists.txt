@@ -58,7 +58,7 @@ include(AssentPrecompile)
 enable_testing()
 
 # Rooms that hold parts with gRPC and parts without ask ASSENT_GRPC themselves.
-foreach(room IN ITEMS base txlog txlog/raft txlog/etcd/core adapters quorum coordinator/core coordinator/server coordinator/tracing
+foreach(room IN ITEMS base txlog txlog/raft txlog/etcd/core adapters outbox quorum coordinator/core coordinator/server coordinator/tracing
         participant-agent/core participant-agent/journal participant-agent/server ctl/certs)
   add_subdirectory(${room})
 endforeach()

@@ -415,6 +415,9 @@ struct ProbeReport {
   // MySQL with xa_detach_on_prepare off).
   bool ties_prepared = false;
   std::vector<Finding> findings;
+  // The routines of docs/guides/messages.md are installed.
+  bool has_outbox = false;
+  bool has_inbox = false;
 };
 
 // The result of taking a test branch (adapters/common/trial.h) through the steps of a prepared
@@ -511,6 +514,17 @@ class OrderGuard {
   virtual Status Renew() = 0;
 };
 
+// Runs the agent's own SQL on the primary, at READ COMMITTED. A statement commits durably, unless
+// it follows a BEGIN. Not thread-safe.
+class SqlSession {
+ public:
+  virtual ~SqlSession() = default;
+  // Runs one statement with native placeholders, within ConnectOptions::finish_timeout. The limits
+  // of Execute do not apply. Fails if the server is no longer the current primary.
+  virtual std::variant<ResultSet, WorkError> Run(const std::string& sql,
+                                                 const std::vector<Value>& parameters) = 0;
+};
+
 // Thread-safe: sessions may be opened from any thread. Opening blocks on the network.
 class ResourceManager {
  public:
@@ -556,6 +570,11 @@ class ResourceManager {
 
   virtual Result<std::unique_ptr<OrderGuard>> OpenOrderGuard() {
     return Status(Code::kUnimplemented, "this kind of database cannot order commits");
+  }
+
+  // Errors are those of Examine, and UNAVAILABLE on a server that is not the primary.
+  virtual Result<std::unique_ptr<SqlSession>> OpenSqlSession() {
+    return Status(Code::kUnimplemented, "this kind of database has no outbox");
   }
 };
 

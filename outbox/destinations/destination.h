@@ -1,0 +1,69 @@
+// The receivers of messages. Their addresses and credentials come only from the agent's
+// configuration.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "base/status.h"
+#include "outbox/core/message.h"
+
+namespace assent::outbox {
+
+struct DestinationSettings {
+  std::string name;
+  std::string kind;  // "webhook", "kafka" or "rabbitmq".
+  // webhook: an http or https URL. rabbitmq: amqp://HOST[:PORT][/VHOST], or amqps.
+  std::string url;
+  std::vector<std::string> brokers;  // kafka: HOST:PORT of each.
+  std::string topic;                 // kafka.
+  std::string exchange;              // rabbitmq; empty for the default exchange.
+  std::string routing_key;           // rabbitmq; empty for the message's key.
+  std::string user;                  // kafka (SASL), rabbitmq.
+  std::string sasl_mechanism;        // kafka: "PLAIN", "SCRAM-SHA-256" or "SCRAM-SHA-512".
+  // webhook: the signing secret, "whsec_" and base 64. Otherwise the user's password.
+  std::string secret;
+  bool tls = false;         // kafka. The other kinds follow their URL.
+  std::string tls_ca_file;  // Empty: the system's authorities.
+  std::string tls_cert_file;
+  std::string tls_key_file;
+  uint32_t concurrency = 16;  // webhook: requests in flight.
+  Milliseconds timeout{10'000};
+};
+
+// Not thread-safe, except for Interrupt. It connects when needed, and reconnects after a failure.
+class Destination {
+ public:
+  virtual ~Destination() = default;
+  // Sends the messages, which are of different lanes, and returns a receipt for each, in order.
+  // An outage ends the call within a few timeouts, regardless of the number of messages.
+  virtual std::vector<Receipt> Send(const std::vector<const Message*>& messages) = 0;
+  // Lets the current Send, and every later one, return promptly with kUnavailable.
+  virtual void Interrupt() = 0;
+};
+
+// Sends the tries of an HTTP service. Not thread-safe, except for Cancel.
+class TryClient {
+ public:
+  struct Response {
+    int status = 0;
+    std::string body;
+  };
+  virtual ~TryClient() = default;
+  // UNAVAILABLE: no complete response arrived. OUT_OF_RANGE: its body exceeds 1 MiB.
+  virtual Result<Response> Post(const Message& message) = 0;
+  // Ends the current Post, if any.
+  virtual void Cancel() = 0;
+};
+
+// One sentence for each problem, with the value and the remedy. Uses no network.
+std::vector<std::string> Validate(const DestinationSettings& settings);
+
+// Both need settings without problems, and neither connects. A try needs the kind "webhook".
+std::unique_ptr<Destination> MakeDestination(const DestinationSettings& settings);
+std::unique_ptr<TryClient> MakeTryClient(const DestinationSettings& settings);
+
+}  // namespace assent::outbox

@@ -1,0 +1,116 @@
+// The outbox tables of one database, as the agent uses them (docs/internals/outbox.md).
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "adapters/resource_manager.h"
+#include "base/status.h"
+#include "outbox/core/message.h"
+
+namespace assent::outbox {
+
+// A row of the table of destinations, which assent_publish checks.
+struct Registration {
+  std::string name;
+  uint32_t message_bytes_max = 0;
+  bool service = false;  // It receives only tries, and assent_publish refuses it.
+};
+
+struct Seal {
+  std::string token;
+  std::string gtrid;
+};
+
+// Counting stops here, so that its cost does not grow with the backlog.
+inline constexpr int64_t kCountMax = 100'000;
+
+struct Backlog {
+  std::string destination;
+  bool paused = false;
+  int64_t messages = 0;  // With undecided tries.
+  Milliseconds oldest_age{0};
+  int64_t blocked_keys = 0;
+};
+
+// A row as an operator sees it.
+struct Listed {
+  std::string destination;
+  Message message;  // Only Find sets its headers and payload.
+  int64_t payload_bytes = 0;
+  Milliseconds age{0};
+  std::string blocked_by;  // Block::reason, if this row blocks its lane.
+};
+
+// The statements of a service's branch. Each of the first two changes exactly one row, or none if
+// the try was cancelled.
+struct TryStatements {
+  adapters::Statement confirm;  // `open` becomes `confirm`.
+  adapters::Statement reopen;   // Undoes `confirm`.
+  adapters::Statement seal;
+};
+
+// Has one session. Not thread-safe. No call waits for a row that a prepared branch has locked.
+// After an error the caller opens another store.
+class Store {
+ public:
+  virtual ~Store() = default;
+
+  // ---- The relay ----
+
+  // Adds the destination, or updates it without changing whether it is paused.
+  virtual Status Register(const Registration& destination) = 0;
+  // Takes a lock of this database that lasts as long as the session. False: another has it.
+  virtual Result<bool> Claim(const std::string& name) = 0;
+  // The oldest rows in the order of their numbers, as of one instant, without open tries and
+  // blocked lanes. Empty while the destination is paused. The result is a prefix of the first
+  // `limit` rows, whose payloads total a few MiB at most.
+  virtual Result<std::vector<Message>> Read(const std::string& destination, size_t limit) = 0;
+  // Deletes delivered rows, and the blocks that they have caused.
+  virtual Status Delete(const std::string& destination, const std::vector<RowId>& rows) = 0;
+  // Replaces any earlier block of the same lane.
+  virtual Status AddBlocks(const std::string& destination, const std::vector<Block>& blocks) = 0;
+  // In the order of their tokens.
+  virtual Result<std::vector<Seal>> ListSeals(const std::string& after_token, size_t limit) = 0;
+  virtual Status DeleteSeals(const std::vector<std::string>& tokens) = 0;
+  // Deletes one batch of unneeded key rows and blocks. Returns whether there may be more.
+  virtual Result<bool> PruneOutbox() = 0;
+  // The same for inbox rows older than `retention`, except for unfinished tries.
+  virtual Result<bool> PruneInbox(Milliseconds retention) = 0;
+
+  // ---- HTTP services ----
+
+  // Commits a row in the state `open`, durably.
+  virtual Result<RowId> InsertTry(const std::string& service, const std::string& action,
+                                  const std::string& payload) = 0;
+  virtual TryStatements StatementsOfTry(const RowId& row, const std::string& gtrid) const = 0;
+  // Durably changes up to 500 unlocked `open` rows that are at least this old to `cancel`.
+  virtual Status CancelTries(const std::string& service, Milliseconds age) = 0;
+
+  // ---- Operators ----
+
+  // Every destination that is registered or has rows, by name.
+  virtual Result<std::vector<Backlog>> Survey() = 0;
+  // The oldest rows; with `blocked`, only those that block a lane or have a seal.
+  virtual Result<std::vector<Listed>> List(const std::string& destination, bool blocked,
+                                           size_t limit) = 0;
+  virtual Result<std::optional<Listed>> Find(const std::string& destination, int64_t seq) = 0;
+  // False: no such destination is registered.
+  virtual Result<bool> SetPaused(const std::string& destination, bool paused) = 0;
+  // Lets all blocks of the destination expire now. Returns their number.
+  virtual Result<int64_t> Unblock(const std::string& destination) = 0;
+  // Deletes the seals of a transaction. Returns their number.
+  virtual Result<int64_t> Release(const std::string& gtrid) = 0;
+  // Makes assent_publish refuse the destination. False: it is not registered.
+  virtual Result<bool> Unregister(const std::string& destination) = 0;
+};
+
+// `kind` is an adapters::Kind::name. The session must be on the primary.
+std::unique_ptr<Store> MakeStore(std::string_view kind,
+                                 std::unique_ptr<adapters::SqlSession> session);
+
+}  // namespace assent::outbox
