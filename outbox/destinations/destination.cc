@@ -1,0 +1,13 @@
+#include "outbox/destinations/destination.h"
+
+#include "base/check.h"
+#include "outbox/destinations/webhook.h"
+
+namespace assent::outbox {
+
+std::unique_ptr<Destination> MakeDestination(const DestinationSettings& settings) {
+  ASSENT_CHECK(settings.kind == "webhook");
+  return MakeWebhook(settings);
+}
+
+}  // namespace assent::outbox

@@ -1,0 +1,147 @@
+// Checks the settings of a destination. No sentence shows a secret.
+#include <utility>
+
+#include "base/net/address.h"
+#include "base/tls/files.h"
+#include "base/visible.h"
+#include "outbox/destinations/destination.h"
+#include "outbox/destinations/url.h"
+#include "outbox/destinations/webhook_signature.h"
+
+namespace assent::outbox {
+namespace {
+
+class SettingsCheck {
+ public:
+  explicit SettingsCheck(const DestinationSettings& settings) : settings_(settings) {}
+
+  std::vector<std::string> Run() && {
+    if (settings_.kind == "webhook") {
+      CheckWebhook();
+    } else if (settings_.kind == "kafka") {
+      CheckKafka();
+    } else if (settings_.kind == "rabbitmq") {
+      CheckRabbitMq();
+    } else {
+      return {"kind is " + Quote(settings_.kind) + "; use webhook, kafka or rabbitmq"};
+    }
+    CheckUnused();
+    if (settings_.timeout < Milliseconds(100) || settings_.timeout > std::chrono::minutes(5)) {
+      Add("the timeout is " + std::to_string(settings_.timeout.count()) +
+          " ms; use 100 to 300000 ms");
+    }
+    return std::move(problems_);
+  }
+
+ private:
+  static std::string Quote(const std::string& value) { return "'" + Visible(value) + "'"; }
+  std::string UrlIs() const { return "url is " + Quote(RedactUrl(settings_.url)); }
+  void Add(std::string problem) { problems_.push_back(std::move(problem)); }
+
+  void CheckWebhook() {
+    const auto url = ParseUrl(settings_.url);
+    if (!url || (url->scheme != "http" && url->scheme != "https")) {
+      Add(UrlIs() + "; use http://HOST[:PORT][/PATH], or https");
+    } else {
+      CheckTls(url->scheme == "https", "use an https URL");
+    }
+    const auto key = DecodeWebhookSecret(settings_.secret);
+    if (!key || key->size() < kWebhookKeyBytesMin) {
+      Add(std::string(settings_.secret.empty() ? "the signing secret is missing"
+                                               : "the signing secret is invalid") +
+          "; use whsec_ and at least 24 bytes in base 64, as from: "
+          "echo whsec_$(openssl rand -base64 32)");
+    }
+    if (settings_.concurrency < 1 || settings_.concurrency > 256) {
+      Add("concurrency is " + std::to_string(settings_.concurrency) + "; use 1 to 256");
+    }
+  }
+
+  void CheckKafka() {
+    if (settings_.brokers.empty()) Add("brokers is empty; list at least one HOST:PORT");
+    for (const std::string& broker : settings_.brokers) {
+      if (!net::CheckDialAddress("brokers", broker).ok() ||
+          broker.find_first_of(", /@") != broker.npos) {
+        Add("brokers contains " + Quote(RedactUrl(broker)) + "; use one HOST:PORT for each entry");
+      }
+    }
+    const std::string& topic = settings_.topic;
+    constexpr char kInTopic[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789._-";
+    if (topic.empty() || topic.size() > 249 || topic == "." || topic == ".." ||
+        topic.find_first_not_of(kInTopic) != topic.npos) {
+      Add("topic is " + Quote(topic) + "; use 1 to 249 letters, digits, '.', '_' and '-'");
+    }
+    const std::string& mechanism = settings_.sasl_mechanism;
+    if (!mechanism.empty() || !settings_.user.empty() || !settings_.secret.empty()) {
+      if (mechanism != "PLAIN" && mechanism != "SCRAM-SHA-256" && mechanism != "SCRAM-SHA-512") {
+        Add("sasl_mechanism is " + Quote(mechanism) +
+            "; to log in, use PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512");
+      }
+      CheckLogin();
+    }
+    CheckTls(settings_.tls, "set tls = true");
+  }
+
+  void CheckRabbitMq() {
+    constexpr size_t kNameBytesMax = 255;
+    const auto url = ParseUrl(settings_.url);
+    if (!url || (url->scheme != "amqp" && url->scheme != "amqps") ||
+        url->path.size() > kNameBytesMax) {
+      Add(UrlIs() + "; use amqp://HOST[:PORT][/VHOST], or amqps");
+    } else {
+      if (url->has_user) Add("url contains a user; set the user and the password separately");
+      if (url->has_query) Add("url contains a query, which has no effect; remove it");
+      CheckTls(url->scheme == "amqps", "use an amqps URL");
+    }
+    for (const auto& [option, value] : {std::pair{"exchange", &settings_.exchange},
+                                        std::pair{"routing_key", &settings_.routing_key}}) {
+      if (value->size() <= kNameBytesMax) continue;
+      Add(option + (" has " + std::to_string(value->size())) + " bytes; use at most 255");
+    }
+    CheckLogin();
+  }
+
+  void CheckLogin() {
+    if (settings_.user.empty()) Add("user is missing; name the broker's user");
+    if (settings_.secret.empty()) Add("the password is missing; give that of the broker's user");
+  }
+
+  void CheckTls(bool enabled, const std::string& remedy) {
+    const tls::TlsFiles files{settings_.tls_ca_file, settings_.tls_cert_file,
+                              settings_.tls_key_file};
+    if (files.empty()) return;
+    if (!enabled) return Add("TLS files are set, but TLS is off; " + remedy + ", or remove them");
+    // Only a server's files may lack an authority. Here the system's authorities take its place.
+    const tls::Side side = files.ca_file.empty() ? tls::Side::kServer : tls::Side::kClient;
+    for (std::string& problem : tls::CheckTlsFiles(files, side)) Add(std::move(problem));
+  }
+
+  void CheckUnused() {
+    const bool kafka = settings_.kind == "kafka";
+    const bool rabbitmq = settings_.kind == "rabbitmq";
+    const std::pair<std::string, bool> options[] = {
+        {"url", kafka && !settings_.url.empty()},
+        {"brokers", !kafka && !settings_.brokers.empty()},
+        {"topic", !kafka && !settings_.topic.empty()},
+        {"sasl_mechanism", !kafka && !settings_.sasl_mechanism.empty()},
+        {"tls", !kafka && settings_.tls},
+        {"exchange", !rabbitmq && !settings_.exchange.empty()},
+        {"routing_key", !rabbitmq && !settings_.routing_key.empty()},
+        {"user", !kafka && !rabbitmq && !settings_.user.empty()},
+    };
+    for (const auto& [option, unused] : options) {
+      if (unused) Add(option + " does not apply to the kind " + settings_.kind + "; remove it");
+    }
+  }
+
+  const DestinationSettings& settings_;
+  std::vector<std::string> problems_;
+};
+
+}  // namespace
+
+std::vector<std::string> Validate(const DestinationSettings& settings) {
+  return SettingsCheck(settings).Run();
+}
+
+}  // namespace assent::outbox
