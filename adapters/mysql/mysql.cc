@@ -16,6 +16,7 @@
 #include "adapters/mysql/probe.h"
 #include "adapters/mysql/setup.h"
 #include "adapters/mysql/snapshot.h"
+#include "adapters/mysql/sql_session.h"
 #include "adapters/mysql/witness.h"
 #include "adapters/mysql/work_session.h"
 #include "adapters/resource_manager.h"
@@ -148,6 +149,12 @@ class MysqlResourceManager final : public ResourceManager {
     if (auto* error = std::get_if<WorkError>(&opened)) return ToStatus(*error);
     return std::unique_ptr<OrderGuard>(std::make_unique<mysql::InnodbOrderGuard>(
         std::get<std::unique_ptr<Connection>>(std::move(opened))));
+  }
+
+  Result<std::unique_ptr<SqlSession>> OpenSqlSession() override {
+    auto opened = mysql::OpenSqlSession(options_);
+    if (auto* error = std::get_if<WorkError>(&opened)) return ToStatus(*error);
+    return std::get<std::unique_ptr<SqlSession>>(std::move(opened));
   }
 
  private:

@@ -175,6 +175,33 @@ Status Lost(const std::string& what, const SqlError& error) {
   return Unavailable(what + ": " + TextOf(error));
 }
 
+// The server lists only the routines and tables on which the user has a privilege.
+Status FindMessageRoutines(Connection& connection, const ConnectOptions& options,
+                           ProbeReport* report) {
+  const auto answer = connection.Query(
+      "SELECT (SELECT COUNT(*) FROM information_schema.routines WHERE routine_schema = DATABASE()"
+      " AND routine_name = 'assent_seal'), (SELECT COUNT(*) FROM information_schema.routines"
+      " WHERE routine_schema = DATABASE() AND routine_name = 'assent_step'),"
+      " (SELECT COUNT(*) FROM information_schema.tables WHERE table_schema = DATABASE()"
+      " AND table_name = 'assent_seals')");
+  if (const auto* error = std::get_if<SqlError>(&answer)) {
+    return Lost("looking for the outbox", *error);
+  }
+  const Row& counts = std::get<std::vector<Row>>(answer).at(0);
+  report->has_outbox = counts[0] != "0";
+  report->has_inbox = counts[1] != "0";
+  if (report->has_outbox || counts[2] == "0") return Ok();
+  report->findings.push_back(
+      {.name = "assent_seal",
+       .value = "missing or not executable, although the outbox tables exist",
+       .remedy = "finish installing the outbox, and grant EXECUTE on this procedure: until then, "
+                 "this agent neither seals nor delivers messages",
+       .urgent = true,
+       .sql = {GrantSql(connection, options.user,
+                        "EXECUTE ON PROCEDURE " + Quoted(options.database) + ".assent_seal")}});
+  return Ok();
+}
+
 }  // namespace
 
 Result<ProbeReport> RunProbe(Connection& connection, IdentityReader& identity,
@@ -286,6 +313,7 @@ Result<ProbeReport> RunProbe(Connection& connection, IdentityReader& identity,
     if (connection.lost()) return Unavailable("checking " + NamesTable(options.database));
     if (finding) report.findings.push_back(*std::move(finding));
   }
+  if (Status found = FindMessageRoutines(connection, options, &report); !found.ok()) return found;
   if (options.tls_ca_file.empty() && !IsLocal(options.host)) {
     const auto mode = options.parameters.find("sslmode");
     const bool encrypted = mode != options.parameters.end() && mode->second == "require";

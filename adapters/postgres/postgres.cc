@@ -9,6 +9,7 @@
 #include "adapters/postgres/probe.h"
 #include "adapters/postgres/setup.h"
 #include "adapters/postgres/snapshot.h"
+#include "adapters/postgres/sql_session.h"
 #include "adapters/postgres/wal_access.h"
 #include "adapters/postgres/work_session.h"
 
@@ -135,6 +136,12 @@ class PostgresResource final : public ResourceManager {
     if (auto* error = std::get_if<WorkError>(&opened)) return ToStatus(*error);
     return std::unique_ptr<OrderGuard>(std::make_unique<PostgresOrderGuard>(
         std::get<std::unique_ptr<Connection>>(std::move(opened)), options_.user));
+  }
+
+  Result<std::unique_ptr<SqlSession>> OpenSqlSession() override {
+    auto opened = postgres::OpenSqlSession(options_);
+    if (auto* error = std::get_if<WorkError>(&opened)) return ToStatus(*error);
+    return std::get<std::unique_ptr<SqlSession>>(std::move(opened));
   }
 
  private:

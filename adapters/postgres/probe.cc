@@ -203,13 +203,17 @@ Result<ProbeReport> ProbeServer(Connection& connection, const ConnectOptions& op
       " 'synchronous_standby_names', 'default_transaction_read_only',"
       " 'idle_in_transaction_session_timeout', 'transaction_timeout')"
       " UNION ALL SELECT 'read_only_source', source FROM pg_settings"
-      " WHERE name = 'default_transaction_read_only'");
+      " WHERE name = 'default_transaction_read_only'"
+      " UNION ALL SELECT 'outbox', to_regprocedure('assent_messages.seal(text)')::text"
+      " UNION ALL SELECT 'inbox', to_regprocedure('assent_messages.step(text, text, text)')::text");
   if (auto* failure = std::get_if<Failure>(&answer))
     return Unavailable("probe: " + failure->Text());
   Settings settings;
   const PgResult& rows = std::get<PgResult>(answer);
   for (int row = 0; row < rows.rows(); ++row)
     settings[std::string(rows.Text(row, 0))] = rows.Text(row, 1);
+  report.has_outbox = !settings["outbox"].empty();
+  report.has_inbox = !settings["inbox"].empty();
   CheckSettings(settings, options, report);
   if (Status status = AdaptToAmazon(connection, report); !status.ok()) return status;
   if (!connection.reads_wal()) {
