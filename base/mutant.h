@@ -189,6 +189,15 @@ namespace assent {
   X(kOnePhaseOpenIsAborted, "one_phase_open_is_aborted")                                           \
   X(kOnePhaseGuessesAbort, "one_phase_guesses_abort")                                              \
   X(kOnePhaseTrustsReusedId, "one_phase_trusts_reused_id")                                         \
+  /* docs/internals/outbox.md */                                                                   \
+  X(kRelayIgnoresSeal, "relay_ignores_seal")                                                       \
+  X(kRelayPassesSeal, "relay_passes_seal")                                                         \
+  X(kRelayPassesFailure, "relay_passes_failure")                                                   \
+  X(kRelayDeletesUnacknowledged, "relay_deletes_unacknowledged")                                   \
+  X(kRelayDiscardsRejected, "relay_discards_rejected")                                             \
+  X(kRelaySendsWholeLane, "relay_sends_whole_lane")                                                \
+  X(kRelayNeverBlocks, "relay_never_blocks")                                                       \
+  X(kSealEndsAtDecision, "seal_ends_at_decision")                                                  \
   /* docs/internals/history.md */                                                                  \
   X(kMarkOnAnyServer, "mark_on_any_server")                                                        \
   X(kHistoryIgnoresRival, "history_ignores_rival")                                                 \

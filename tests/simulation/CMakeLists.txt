@@ -11,3 +11,4 @@ target_link_libraries(assent_etcd_simulation
   PUBLIC assent::simulation assent::txlog_etcd_core PRIVATE assent::warnings)
 add_subdirectory(system)
 add_subdirectory(history)
+add_subdirectory(outbox)
