@@ -82,6 +82,7 @@ BranchStatements StatementsFor(const Kind& kind, const Gid& gid, const BranchTer
     steps.one_phase_check_plan = WithGidParameter(statements.one_phase_check, gid);
   }
   if (terms.promotion) kind.promote(gid, *terms.promotion, &statements);
+  if (terms.outbox) kind.add_seal(kind.seal_sql(gid.gtrid, *terms.outbox), &statements);
   return statements;
 }
 

@@ -19,6 +19,8 @@ struct BranchTerms {
   bool plans = false;
   FinishingAgent agent{};
   std::optional<Promotion> promotion{};
+  // Set if the resource has an outbox: its database, which PostgreSQL does not need.
+  std::optional<std::string> outbox{};
 };
 
 // Released clients parse every field but `steps`, so those texts must not change.

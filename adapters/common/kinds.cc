@@ -9,6 +9,7 @@
 #include "adapters/common/own_vote_evidence.h"
 #include "adapters/common/own_vote_sql.h"
 #include "adapters/common/promotion.h"
+#include "adapters/common/seal.h"
 #include "adapters/common/xid.h"
 #include "base/concat.h"
 
@@ -87,7 +88,9 @@ constexpr std::array<Kind, 3> kKinds{{
                           .rollback = steps.rollback + ";"};
          },
      .tag = PostgresTag,
-     .promote = PromoteOnPostgres},
+     .promote = PromoteOnPostgres,
+     .seal_sql = PostgresSealSql,
+     .add_seal = SealOnPostgres},
     {.name = "mariadb",
      .product = "MariaDB",
      .always_ties_prepared = true,
@@ -102,7 +105,9 @@ constexpr std::array<Kind, 3> kKinds{{
      // Shows gids as COMMIT and ROLLBACK want them.
      .hand_sql = [](const Gid& gid) { return XaHandSql("XA RECOVER FORMAT='SQL';", gid); },
      .needs_local_name = true,
-     .promote = PromoteOnXa},
+     .promote = PromoteOnXa,
+     .seal_sql = XaSealSql,
+     .add_seal = SealOnMariadb},
     {.name = "mysql",
      .product = "MySQL",
      .session_id_sql = "SELECT CONNECTION_ID() + 0",
@@ -115,7 +120,9 @@ constexpr std::array<Kind, 3> kKinds{{
      .read_position = ReadMysqlPosition,
      .hand_sql = [](const Gid& gid) { return XaHandSql("XA RECOVER CONVERT XID;", gid); },
      .needs_local_name = true,
-     .promote = PromoteOnXa},
+     .promote = PromoteOnXa,
+     .seal_sql = XaSealSql,
+     .add_seal = SealOnMysql},
 }};
 
 template <typename Matches>

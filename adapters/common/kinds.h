@@ -146,6 +146,11 @@ struct Kind {
   bool needs_local_name = false;
   // Changes the complete statements for a promoted branch.
   void (*promote)(const Gid& gid, const Promotion& promotion, BranchStatements* to) = nullptr;
+
+  // For a database with an outbox: the statement that precedes PREPARE, and its place in the
+  // complete statements.
+  std::string (*seal_sql)(const Gtrid& gtrid, const std::string& database) = nullptr;
+  void (*add_seal)(const std::string& sql, BranchStatements* to) = nullptr;
 };
 
 // Identifies a run of a PostgreSQL server. A crash of one backend keeps the start time, but resets

@@ -133,6 +133,32 @@ TEST(KindsTest, PlanOfAPromotedBranchIsTheSameForEveryTransaction) {
   EXPECT_EQ(plan.find(ToString(kGid)), std::string::npos) << plan;
 }
 
+TEST(KindsTest, SealPrecedesEveryPrepareOnlyWithAnOutbox) {
+  for (const Kind& kind : Kinds()) {
+    for (int variant = 0; variant < 8; ++variant) {
+      BranchTerms terms = (variant & 1) != 0 ? TermsOfSession(PositionUse::kRead) : BranchTerms{};
+      terms.plans = true;
+      terms.serializable = (variant & 2) != 0;
+      if ((variant & 4) != 0) terms.promotion = Promotion{std::string(32, 'a'), "bank"};
+      const BranchStatements plain = StatementsFor(kind, kGid, terms);
+      terms.outbox = "bank";
+      const BranchStatements sealed = StatementsFor(kind, kGid, terms);
+      std::string text;
+      for (const std::string& sql : sealed.prepare) text += sql + "; ";
+      const std::string seal = kind.seal_sql(kGid.gtrid, "bank") + "; ";
+      const size_t at = text.find(seal);
+      for (const char* later : {"PREPARE", "XA END", "@assent_mark"})
+        EXPECT_LT(at, text.find(later)) << text;
+      EXPECT_TRUE(
+          text.ends_with(plain.prepare.back().substr(plain.prepare.back().find("PREPARE")) + "; "))
+          << text;
+      for (const std::string& sql : plain.prepare) EXPECT_EQ(sql.find("seal("), std::string::npos);
+      EXPECT_EQ(sealed.steps.prepare_check_plan, plain.steps.prepare_check_plan);
+      if (plain.prepare_tells) EXPECT_EQ(sealed.prepare.front(), plain.prepare.front());
+    }
+  }
+}
+
 TEST(KindsTest, VerifiedSessionChecksItsRoleButNotItsDatabase) {
   const auto check = [](PositionUse use) {
     return StatementsFor(*FindKind("postgresql"), kGid, TermsOfSession(use)).prepare.front();
