@@ -1,6 +1,6 @@
 # link: what agents and coordinators say to each other. The values need nothing but base; their form
 # on the wire is here.
-add_library(assent_link STATIC access_wire.cc batch_wire.cc history_wire.cc inspection_wire.cc query_wire.cc voter_wire.cc wire.cc)
+add_library(assent_link STATIC access_wire.cc batch_wire.cc history_wire.cc inspection_wire.cc outbox_wire.cc query_wire.cc voter_wire.cc wire.cc)
 add_library(assent::link ALIAS assent_link)
 target_link_libraries(assent_link PUBLIC assent::base assent::proto assent::quorum
                       PRIVATE assent::adapters_common assent::warnings)

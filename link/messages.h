@@ -16,6 +16,7 @@
 #include "base/types/inspection.h"
 #include "base/types/query_rows.h"
 #include "link/journal_report.h"
+#include "link/outbox_messages.h"
 #include "link/words.h"
 #include "quorum/ballot.h"
 #include "quorum/voter_place.h"
@@ -42,6 +43,8 @@ struct ServedResource {
   std::string server;
   std::string user{};            // The agent's database user. Older agents leave it empty.
   std::string names_database{};  // As in assent.v1.ServedResource.
+  bool outbox = false;
+  bool service = false;
 
   bool operator==(const ServedResource&) const = default;
 };
@@ -70,6 +73,7 @@ struct AgentHello {
   bool isolates = false;       // It supports GlobalIsolation.
   bool checks_history = false;
   std::string client_address{};  // Of its BranchService; empty if unknown.
+  bool manages_outboxes = false;
 };
 
 struct GroupIdentity {
@@ -230,12 +234,15 @@ struct AgentInput {
   std::optional<access::Report> access{};
   std::vector<BatchPartDone> batch_parts{};
   std::vector<history::Report> histories{};
+  std::vector<SealQuestion> seal_questions{};
+  std::vector<OutboxCommandDone> outbox_commands{};
 
   bool empty() const {
     return registers.empty() && votes.empty() && lost.empty() && finished.empty() &&
            inquiries.empty() && voter_replies.empty() && inspected.empty() && examined.empty() &&
            queried.empty() && lock_waits.empty() && troubles.empty() && claims.empty() &&
-           owner_questions.empty() && !access && batch_parts.empty() && histories.empty();
+           owner_questions.empty() && !access && batch_parts.empty() && histories.empty() &&
+           seal_questions.empty() && outbox_commands.empty();
   }
 };
 
@@ -366,13 +373,17 @@ struct AgentOutput {
   std::optional<access::PolicyRecord> policy{};
   std::vector<BatchPart> batch_parts{};
   std::vector<history::Query> history_checks{};
+  std::vector<SealAnswer> seal_answers{};
+  std::vector<OutboxCommand> outbox_commands{};
+  std::vector<std::string> probes{};  // Resources to probe again.
 
   bool empty() const {
     return !leadership && !members && registered.empty() && prepares.empty() && finishes.empty() &&
            answers.empty() && forget.empty() && voter_asks.empty() && inspects.empty() &&
            examines.empty() && queries.empty() && lock_looks.empty() && absent.empty() &&
            app_finished.empty() && owner_answers.empty() && !policy && batch_parts.empty() &&
-           history_checks.empty();
+           history_checks.empty() && seal_answers.empty() && outbox_commands.empty() &&
+           probes.empty();
   }
 };
 

@@ -12,6 +12,7 @@
 #include "link/batch_wire.h"
 #include "link/history_wire.h"
 #include "link/inspection_wire.h"
+#include "link/outbox_wire.h"
 #include "link/query_wire.h"
 #include "link/voter_wire.h"
 
@@ -159,7 +160,9 @@ AgentHello FromProto(const v1::Hello& hello, std::string peer) {
                               .identity = served.identity(),
                               .server = served.server(),
                               .user = served.user(),
-                              .names_database = served.names_database()});
+                              .names_database = served.names_database(),
+                              .outbox = served.outbox(),
+                              .service = served.service()});
   }
   made.configured.assign(hello.configured().begin(), hello.configured().end());
   made.queries = hello.queries();
@@ -173,6 +176,7 @@ AgentHello FromProto(const v1::Hello& hello, std::string peer) {
   made.runs_batches = hello.runs_batches();
   made.isolates = hello.isolates();
   made.checks_history = hello.checks_history();
+  made.manages_outboxes = hello.manages_outboxes();
   made.recalls_votes = hello.recalls_votes();
   return made;
 }
@@ -250,6 +254,7 @@ VoteCast ReadVote(Gid gid, const v1::BranchVote& from) {
 ReadInput FromProto(const v1::AgentMessage& message) {
   ReadInput read;
   ReadAccess(message, &read.input);
+  ReadOutbox(message, &read.input);
   ReadBatchParts(message, &read.input);
   for (const auto& one : message.histories()) read.input.histories.push_back(FromProto(one));
   auto gid_of = [&](const std::string& text) {
@@ -394,6 +399,11 @@ std::vector<v1::CoordinatorMessage> ToProto(const std::vector<AgentOutput>& batc
     for (const history::Query& one : batch.history_checks) {
       Fill(one, packer.Next(1 + one.probes.size()).add_history_checks());
     }
+    for (const SealAnswer& one : batch.seal_answers) {
+      Fill(one, packer.Next(1 + one.transactions.size()).add_seal_answers());
+    }
+    for (const auto& one : batch.outbox_commands) Fill(one, packer.Next().add_outbox_commands());
+    for (const std::string& name : batch.probes) packer.Next().add_probes(name);
     for (const RegisterAnswer& one : batch.registered) Pack(one, packer.Next().add_registered());
     for (const PrepareOrder& one : batch.prepares) {
       v1::PrepareBranch* to = packer.Next(1 + one.voters.size()).add_prepares();
@@ -474,6 +484,7 @@ v1::Hello ToProto(const AgentHello& hello) {
   made.set_runs_batches(hello.runs_batches);
   made.set_isolates(hello.isolates);
   made.set_checks_history(hello.checks_history);
+  made.set_manages_outboxes(hello.manages_outboxes);
   made.set_recalls_votes(hello.recalls_votes);
   made.set_cluster_uuid(hello.cluster_uuid);
   made.set_group_incarnation(hello.group_incarnation);
@@ -485,6 +496,8 @@ v1::Hello ToProto(const AgentHello& hello) {
     served->set_server(resource.server);
     served->set_user(resource.user);
     served->set_names_database(resource.names_database);
+    served->set_outbox(resource.outbox);
+    served->set_service(resource.service);
   }
   for (const std::string& name : hello.configured) made.add_configured(name);
   return made;
@@ -579,6 +592,7 @@ AgentWelcome FromProto(const v1::Welcome& welcome) {
 
 void Add(const AgentInput& said, v1::AgentMessage* message) {
   AddAccess(said, message);
+  AddOutbox(said, message);
   for (const history::Report& one : said.histories) Fill(one, message->add_histories());
   for (const BatchPartDone& one : said.batch_parts) Fill(one, message->add_batch_parts());
   for (const RegisterAsked& one : said.registers) {
@@ -646,6 +660,7 @@ ReadOutput FromProto(const v1::CoordinatorMessage& message) {
   ReadOutput read;
   AgentOutput& output = read.output;
   ReadAccess(message, &output);
+  ReadOutbox(message, &output);
   ReadBatchParts(message, &output);
   for (const auto& one : message.history_checks()) output.history_checks.push_back(FromProto(one));
   if (message.has_leadership()) output.leadership = Read(message.leadership());

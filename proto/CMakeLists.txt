@@ -13,7 +13,7 @@ function(proto_library name)
                     PLUGIN "protoc-gen-grpc=${ASSENT_GRPC_CPP_PLUGIN}")
 endfunction()
 
-set(protos common history inspection operator_act status_details transaction_service branch_service batch_service agent_link admin_service lock_service log_records voter_service)
+set(protos common history inspection operator_act outbox status_details transaction_service branch_service batch_service agent_link admin_service lock_service log_records voter_service)
 list(TRANSFORM protos PREPEND assent/v1/)
 proto_library(proto ${protos})
 proto_library(direct_proto assent/v1/direct)  # For base/direct.

@@ -51,6 +51,7 @@ constexpr Rule kRules[] = {
     {"ListOrphans", kMonitors},
     {"ListResources", kMonitors},
     {"ListTorn", kMonitors},
+    {"ListOutbox", kMonitors},
     // Operations. A node transfers leadership before it stops.
     {"TransferLeadership", kOperators | kNodes},
     {"ListActs", kOperators},
@@ -64,6 +65,7 @@ constexpr Rule kRules[] = {
     {"InitResource", kOperators},
     {"ConfirmResources", kOperators},
     {"ClearResource", kOperators},
+    {"ManageOutbox", kOperators},
     {"BackupPoint", kOperators},
     {"Backup", kOperators},
     {"GetPolicy", kOperators},

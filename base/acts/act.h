@@ -30,6 +30,7 @@ enum class Kind : uint32_t {
   kBackup = 19,
   kAcceptResource = 20,
   kClearResource = 21,
+  kOutbox = 22,
 };
 
 // The result of an act that was carried out.
@@ -64,6 +65,8 @@ constexpr std::string_view NameOf(Kind kind) {
       return "resource accept";
     case Kind::kClearResource:
       return "resource clear";
+    case Kind::kOutbox:
+      return "outbox";
     case Kind::kApplyPolicy:
       return "policy apply";
     case Kind::kAsk:
@@ -105,6 +108,7 @@ constexpr bool NeedsName(Kind kind) {
     case Kind::kConfirmResources:
     case Kind::kAcceptResource:
     case Kind::kClearResource:
+    case Kind::kOutbox:
     case Kind::kPause:
     case Kind::kResume:
     case Kind::kApplyPolicy:

@@ -43,6 +43,8 @@ const (
 	AdminService_AcceptResource_FullMethodName     = "/assent.v1.AdminService/AcceptResource"
 	AdminService_ListTorn_FullMethodName           = "/assent.v1.AdminService/ListTorn"
 	AdminService_ClearResource_FullMethodName      = "/assent.v1.AdminService/ClearResource"
+	AdminService_ListOutbox_FullMethodName         = "/assent.v1.AdminService/ListOutbox"
+	AdminService_ManageOutbox_FullMethodName       = "/assent.v1.AdminService/ManageOutbox"
 	AdminService_BackupPoint_FullMethodName        = "/assent.v1.AdminService/BackupPoint"
 	AdminService_Ask_FullMethodName                = "/assent.v1.AdminService/Ask"
 	AdminService_ListMembers_FullMethodName        = "/assent.v1.AdminService/ListMembers"
@@ -113,6 +115,10 @@ type AdminServiceClient interface {
 	ListTorn(ctx context.Context, in *ListTornRequest, opts ...grpc.CallOption) (*ListTornReply, error)
 	// Clears a resource's finding of lost commits, and its list. NOT_FOUND: it has none.
 	ClearResource(ctx context.Context, in *ClearResourceRequest, opts ...grpc.CallOption) (*ClearResourceReply, error)
+	// Lists the destinations of a resource's outbox, and the messages of one, without payloads.
+	ListOutbox(ctx context.Context, in *ListOutboxRequest, opts ...grpc.CallOption) (*OutboxReply, error)
+	// Installs or changes a resource's outbox, or reads a message. Every call is audited.
+	ManageOutbox(ctx context.Context, in *ManageOutboxRequest, opts ...grpc.CallOption) (*OutboxReply, error)
 	// Returns each database's log position at a point where every transaction is committed in all of
 	// its databases or in none, for consistent backups. Commits are blocked for at most 2 seconds.
 	// FAILED_PRECONDITION: that limit was exceeded; the message gives the cause.
@@ -330,6 +336,24 @@ func (c *adminServiceClient) ClearResource(ctx context.Context, in *ClearResourc
 	return out, nil
 }
 
+func (c *adminServiceClient) ListOutbox(ctx context.Context, in *ListOutboxRequest, opts ...grpc.CallOption) (*OutboxReply, error) {
+	out := new(OutboxReply)
+	err := c.cc.Invoke(ctx, AdminService_ListOutbox_FullMethodName, in, out, opts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *adminServiceClient) ManageOutbox(ctx context.Context, in *ManageOutboxRequest, opts ...grpc.CallOption) (*OutboxReply, error) {
+	out := new(OutboxReply)
+	err := c.cc.Invoke(ctx, AdminService_ManageOutbox_FullMethodName, in, out, opts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 func (c *adminServiceClient) BackupPoint(ctx context.Context, in *BackupPointRequest, opts ...grpc.CallOption) (*BackupPointReply, error) {
 	out := new(BackupPointReply)
 	err := c.cc.Invoke(ctx, AdminService_BackupPoint_FullMethodName, in, out, opts...)
@@ -517,6 +541,10 @@ type AdminServiceServer interface {
 	ListTorn(context.Context, *ListTornRequest) (*ListTornReply, error)
 	// Clears a resource's finding of lost commits, and its list. NOT_FOUND: it has none.
 	ClearResource(context.Context, *ClearResourceRequest) (*ClearResourceReply, error)
+	// Lists the destinations of a resource's outbox, and the messages of one, without payloads.
+	ListOutbox(context.Context, *ListOutboxRequest) (*OutboxReply, error)
+	// Installs or changes a resource's outbox, or reads a message. Every call is audited.
+	ManageOutbox(context.Context, *ManageOutboxRequest) (*OutboxReply, error)
 	// Returns each database's log position at a point where every transaction is committed in all of
 	// its databases or in none, for consistent backups. Commits are blocked for at most 2 seconds.
 	// FAILED_PRECONDITION: that limit was exceeded; the message gives the cause.
@@ -622,6 +650,12 @@ func (UnimplementedAdminServiceServer) ListTorn(context.Context, *ListTornReques
 }
 func (UnimplementedAdminServiceServer) ClearResource(context.Context, *ClearResourceRequest) (*ClearResourceReply, error) {
 	return nil, status.Errorf(codes.Unimplemented, "method ClearResource not implemented")
+}
+func (UnimplementedAdminServiceServer) ListOutbox(context.Context, *ListOutboxRequest) (*OutboxReply, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method ListOutbox not implemented")
+}
+func (UnimplementedAdminServiceServer) ManageOutbox(context.Context, *ManageOutboxRequest) (*OutboxReply, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method ManageOutbox not implemented")
 }
 func (UnimplementedAdminServiceServer) BackupPoint(context.Context, *BackupPointRequest) (*BackupPointReply, error) {
 	return nil, status.Errorf(codes.Unimplemented, "method BackupPoint not implemented")
@@ -996,6 +1030,42 @@ func _AdminService_ClearResource_Handler(srv interface{}, ctx context.Context, d
 	return interceptor(ctx, in, info, handler)
 }
 
+func _AdminService_ListOutbox_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ListOutboxRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(AdminServiceServer).ListOutbox(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: AdminService_ListOutbox_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(AdminServiceServer).ListOutbox(ctx, req.(*ListOutboxRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _AdminService_ManageOutbox_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ManageOutboxRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(AdminServiceServer).ManageOutbox(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: AdminService_ManageOutbox_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(AdminServiceServer).ManageOutbox(ctx, req.(*ManageOutboxRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 func _AdminService_BackupPoint_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(BackupPointRequest)
 	if err := dec(in); err != nil {
@@ -1293,6 +1363,14 @@ var AdminService_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "ClearResource",
 			Handler:    _AdminService_ClearResource_Handler,
+		},
+		{
+			MethodName: "ListOutbox",
+			Handler:    _AdminService_ListOutbox_Handler,
+		},
+		{
+			MethodName: "ManageOutbox",
+			Handler:    _AdminService_ManageOutbox_Handler,
 		},
 		{
 			MethodName: "BackupPoint",

@@ -2,6 +2,7 @@
 from assent.v1 import branch_service_pb2 as _branch_service_pb2
 from assent.v1 import inspection_pb2 as _inspection_pb2
 from assent.v1 import operator_act_pb2 as _operator_act_pb2
+from assent.v1 import outbox_pb2 as _outbox_pb2
 from assent.v1 import transaction_service_pb2 as _transaction_service_pb2
 from google.protobuf.internal import containers as _containers
 from google.protobuf.internal import enum_type_wrapper as _enum_type_wrapper

@@ -4,6 +4,7 @@
 import grpc
 
 from assent.v1 import admin_service_pb2 as assent_dot_v1_dot_admin__service__pb2
+from assent.v1 import outbox_pb2 as assent_dot_v1_dot_outbox__pb2
 from assent.v1 import transaction_service_pb2 as assent_dot_v1_dot_transaction__service__pb2
 
 
@@ -105,6 +106,16 @@ class AdminServiceStub(object):
                 '/assent.v1.AdminService/ClearResource',
                 request_serializer=assent_dot_v1_dot_admin__service__pb2.ClearResourceRequest.SerializeToString,
                 response_deserializer=assent_dot_v1_dot_admin__service__pb2.ClearResourceReply.FromString,
+                )
+        self.ListOutbox = channel.unary_unary(
+                '/assent.v1.AdminService/ListOutbox',
+                request_serializer=assent_dot_v1_dot_outbox__pb2.ListOutboxRequest.SerializeToString,
+                response_deserializer=assent_dot_v1_dot_outbox__pb2.OutboxReply.FromString,
+                )
+        self.ManageOutbox = channel.unary_unary(
+                '/assent.v1.AdminService/ManageOutbox',
+                request_serializer=assent_dot_v1_dot_outbox__pb2.ManageOutboxRequest.SerializeToString,
+                response_deserializer=assent_dot_v1_dot_outbox__pb2.OutboxReply.FromString,
                 )
         self.BackupPoint = channel.unary_unary(
                 '/assent.v1.AdminService/BackupPoint',
@@ -313,6 +324,20 @@ class AdminServiceServicer(object):
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
+    def ListOutbox(self, request, context):
+        """Lists the destinations of a resource's outbox, and the messages of one, without payloads.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
+    def ManageOutbox(self, request, context):
+        """Installs or changes a resource's outbox, or reads a message. Every call is audited.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
     def BackupPoint(self, request, context):
         """Returns each database's log position at a point where every transaction is committed in all of
         its databases or in none, for consistent backups. Commits are blocked for at most 2 seconds.
@@ -510,6 +535,16 @@ def add_AdminServiceServicer_to_server(servicer, server) -> None:
                     servicer.ClearResource,
                     request_deserializer=assent_dot_v1_dot_admin__service__pb2.ClearResourceRequest.FromString,
                     response_serializer=assent_dot_v1_dot_admin__service__pb2.ClearResourceReply.SerializeToString,
+            ),
+            'ListOutbox': grpc.unary_unary_rpc_method_handler(
+                    servicer.ListOutbox,
+                    request_deserializer=assent_dot_v1_dot_outbox__pb2.ListOutboxRequest.FromString,
+                    response_serializer=assent_dot_v1_dot_outbox__pb2.OutboxReply.SerializeToString,
+            ),
+            'ManageOutbox': grpc.unary_unary_rpc_method_handler(
+                    servicer.ManageOutbox,
+                    request_deserializer=assent_dot_v1_dot_outbox__pb2.ManageOutboxRequest.FromString,
+                    response_serializer=assent_dot_v1_dot_outbox__pb2.OutboxReply.SerializeToString,
             ),
             'BackupPoint': grpc.unary_unary_rpc_method_handler(
                     servicer.BackupPoint,
@@ -884,6 +919,40 @@ class AdminService(object):
         return grpc.experimental.unary_unary(request, target, '/assent.v1.AdminService/ClearResource',
             assent_dot_v1_dot_admin__service__pb2.ClearResourceRequest.SerializeToString,
             assent_dot_v1_dot_admin__service__pb2.ClearResourceReply.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def ListOutbox(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/assent.v1.AdminService/ListOutbox',
+            assent_dot_v1_dot_outbox__pb2.ListOutboxRequest.SerializeToString,
+            assent_dot_v1_dot_outbox__pb2.OutboxReply.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def ManageOutbox(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/assent.v1.AdminService/ManageOutbox',
+            assent_dot_v1_dot_outbox__pb2.ManageOutboxRequest.SerializeToString,
+            assent_dot_v1_dot_outbox__pb2.OutboxReply.FromString,
             options, channel_credentials,
             insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
 

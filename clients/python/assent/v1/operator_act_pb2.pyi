@@ -28,6 +28,7 @@ class OperatorAct(_message.Message):
     KIND_FIELD_NUMBER: _ClassVar[int]
     KIND_UNSPECIFIED: OperatorAct.Kind
     NUMBER_FIELD_NUMBER: _ClassVar[int]
+    OUTBOX: OperatorAct.Kind
     PAUSE: OperatorAct.Kind
     PROMOTE_MEMBER: OperatorAct.Kind
     REASON_FIELD_NUMBER: _ClassVar[int]
