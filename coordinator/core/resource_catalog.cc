@@ -52,6 +52,8 @@ void ResourceCatalog::Add(const CatalogResource& resource) {
     entry.identity = resource.identity;
     entry.server = resource.server;
   }
+  entry.outbox = entry.outbox || resource.outbox;
+  entry.service = entry.service || resource.service;
   for (const std::string& agent : resource.agents) {
     if (entry.agents.size() < kAgentsMax) entry.agents.insert(agent);
     if (!entry.agents.contains(agent)) unconfirmed = true;
@@ -61,6 +63,7 @@ void ResourceCatalog::Add(const CatalogResource& resource) {
 bool ResourceCatalog::Covers(const CatalogResource& resource) const {
   const CatalogResource* entry = Find(resource.name);
   if (entry == nullptr) return unconfirmed && resources.size() >= kResourcesMax;
+  if ((resource.outbox && !entry->outbox) || (resource.service && !entry->service)) return false;
   if (Describes(resource, *entry) &&
       (entry->kind != resource.kind || entry->identity != resource.identity ||
        entry->server != resource.server)) {

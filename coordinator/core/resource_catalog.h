@@ -18,6 +18,9 @@ struct CatalogResource {
   std::string server{};
   std::set<std::string> agents{};  // Each may have evidence in its journal.
   bool pinned = false;  // It has a history, and only a new generation changes its identity.
+  // As in assent.v1.CatalogEntry.
+  bool outbox = false;
+  bool service = false;
 
   bool operator==(const CatalogResource&) const = default;
 };

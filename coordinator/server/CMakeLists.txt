@@ -14,6 +14,7 @@ add_library(assent_coordinator_driver STATIC
   locks/deadlock_breaker.cc locks/locks.cc locks/transaction_ages.cc locks/watched_owners.cc
   monitoring/group_metrics.cc
   one_phase/one_phase_commits.cc
+  outbox/outbox_commands.cc outbox/seals.cc
   queries/queries.cc
   recovery/evidence.cc recovery/in_doubt.cc recovery/inspections.cc recovery/interventions.cc recovery/resolutions.cc
   recovery/unreported_commits.cc
@@ -56,6 +57,7 @@ if(ASSENT_GRPC)
     locks/calls.cc locks/records.cc
     monitoring/etcd_health.cc monitoring/health_metrics.cc monitoring/metrics_page.cc
     one_phase/records.cc
+    outbox/calls.cc
     queries/calls.cc
     records/record_codec.cc records/record_proto.cc
     recovery/calls.cc

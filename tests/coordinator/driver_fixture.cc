@@ -32,6 +32,8 @@ void FakeAgent::Send(AgentOutput batch) {
   MoveAll(batch.examines, told.examines);
   MoveAll(batch.lock_looks, told.lock_looks);
   MoveAll(batch.history_checks, told.history_checks);
+  MoveAll(batch.seal_answers, told.seal_answers);
+  MoveAll(batch.probes, told.probes);
 }
 
 bool FakeAgent::ToldToPrepare(const Gid& gid) const {

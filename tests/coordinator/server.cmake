@@ -2,7 +2,7 @@
 assent_test(NAME coordinator_driver_test LABEL unit LIBS assent::coordinator_driver
   SOURCES driver_fixture.cc drivers_test.cc fake_log.cc server_absent_branches_test.cc server_access_test.cc server_agents_test.cc server_app_held_test.cc server_own_votes_test.cc server_promotion_test.cc server_attending_clients_test.cc server_backup_point_test.cc server_backup_test.cc
           server_begin_ahead_test.cc server_catalog_test.cc server_clients_test.cc server_deadlocks_test.cc server_evidence_test.cc server_examinations_test.cc server_group_test.cc server_health_test.cc server_in_doubt_test.cc server_held_joins_test.cc server_joins_test.cc server_locks_test.cc server_log_test.cc
-          group_metrics_test.cc group_upkeep_test.cc reach_watch_test.cc server_group_count_test.cc server_member_guard_test.cc server_metrics_test.cc server_operators_test.cc server_random_test.cc
+          group_metrics_test.cc group_upkeep_test.cc reach_watch_test.cc server_group_count_test.cc server_member_guard_test.cc server_metrics_test.cc server_operators_test.cc server_outbox_test.cc server_random_test.cc
           server_start_test.cc server_three_phase_test.cc server_threads_test.cc server_tickets_test.cc
           server_timing_test.cc server_tracing_test.cc)
 

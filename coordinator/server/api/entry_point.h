@@ -18,6 +18,7 @@
 #include "coordinator/server/history/calls.h"
 #include "coordinator/server/joins/calls.h"
 #include "coordinator/server/locks/calls.h"
+#include "coordinator/server/outbox/calls.h"
 #include "coordinator/server/queries/calls.h"
 #include "coordinator/server/recovery/calls.h"
 #include "coordinator/server/resources/calls.h"

@@ -190,7 +190,7 @@ void GrpcServices::Register(grpc::ServerBuilder& builder, rpc::CheckedServices& 
   admin->AddUnary(&Admin::Pause, &Admin::Resume, &Admin::DrainAgent, &Admin::Examine,
                   &Admin::InitResource, &Admin::ListResources, &Admin::RemoveResource,
                   &Admin::ConfirmResources, &Admin::AcceptResource, &Admin::ListTorn,
-                  &Admin::ClearResource);
+                  &Admin::ClearResource, &Admin::ListOutbox, &Admin::ManageOutbox);
   admin->AddUnary(&Admin::ListMembers, &Admin::AddMember, &Admin::PromoteMember,
                   &Admin::RemoveMember, &Admin::TransferLeadership, &Admin::SetGroups);
   admin->AddStream<v1::BackupRequest, v1::BackupChunk>(

@@ -146,6 +146,7 @@ void Driver::ShutDown() {
   node_.agents().CloseAll(Unavailable("this coordinator is stopping"));
   inspections_.GiveUpAll();
   examinations_.GiveUpAll();
+  outbox_.GiveUpAll();
   resolutions_.GiveUpAll();
   queries_.GiveUpAll();
   audit_.LeadLost(stopping);  // Entries begun by the calls above.
@@ -364,6 +365,7 @@ void Driver::On(LinkOpened& event) {
                               {"link", event.link},
                               {"peer", event.hello.peer},
                               {"resources", resources}});
+  seals_.AgentConnected(event.hello);
   catalog_.CountAgents();
   event.reply(AgentWelcome{.group = {.cluster = group->cluster,
                                      .cluster_uuid = group->cluster_uuid,
@@ -434,6 +436,10 @@ void Driver::On(LinkInput& event) {
   for (const link::OwnerQuestion& question : event.input.owner_questions) {
     link->gathered.owner_answers.push_back(owners_.Answer(question));
   }
+  for (const link::SealQuestion& question : event.input.seal_questions) {
+    link->gathered.seal_answers.push_back(seals_.Answer(question));
+  }
+  for (link::OutboxCommandDone& done : event.input.outbox_commands) outbox_.Take(done);
   if (event.input.access) link->access = std::move(event.input.access);
 }
 

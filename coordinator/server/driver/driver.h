@@ -31,6 +31,8 @@
 #include "coordinator/server/locks/deadlock_breaker.h"
 #include "coordinator/server/locks/locks.h"
 #include "coordinator/server/one_phase/one_phase_commits.h"
+#include "coordinator/server/outbox/outbox_commands.h"
+#include "coordinator/server/outbox/seals.h"
 #include "coordinator/server/queries/queries.h"
 #include "coordinator/server/recovery/in_doubt.h"
 #include "coordinator/server/recovery/inspections.h"
@@ -173,6 +175,8 @@ class Driver final : public txlog::Listener {
   void On(ResolveCall& call) { resolutions_.Resolve(call); }
   void On(ExamineCall& call) { examinations_.Examine(call); }
   void On(InitResourceCall& call) { maintenance_.Init(call); }
+  void On(ListOutboxCall& call) { outbox_.List(call); }
+  void On(ManageOutboxCall& call) { outbox_.Manage(call); }
   void On(BackupPointCall& call) { backup_points_.Make(call); }
   void On(AskCall& call) { queries_.Ask(call); }
   void On(PolicyCall& call) { policy_.Show(call); }
@@ -274,6 +278,8 @@ class Driver final : public txlog::Listener {
   Queries queries_{node_, read_barriers_, audit_};
   Snapshots snapshots_{node_, live_, read_barriers_};
   OrderGuards guards_{node_, live_};
+  Seals seals_{node_, live_, finishing_, unreported_};
+  OutboxCommands outbox_{node_, audit_};
 };
 
 }  // namespace assent::coordinator

@@ -14,6 +14,7 @@
 #include "coordinator/server/history/messages.h"
 #include "coordinator/server/joins/messages.h"
 #include "coordinator/server/locks/messages.h"
+#include "coordinator/server/outbox/messages.h"
 #include "coordinator/server/queries/messages.h"
 #include "coordinator/server/recovery/messages.h"
 #include "coordinator/server/resources/messages.h"
@@ -55,6 +56,8 @@ using DriverEvent = std::variant<
     // locks
     AcquireLockCall, ReleaseLockCall, RenewLeaseCall, CheckLockCall, WatchLockCall, ListLocksCall,
     LockCallerGone,
+    // outbox
+    ListOutboxCall, ManageOutboxCall,
     // recovery
     ForgetCall, EndCall, InDoubtCall, OrphansCall, ResolveCall,
     // resources

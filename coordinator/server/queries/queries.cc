@@ -54,6 +54,7 @@ void Queries::Ask(AskCall& call) {
   std::vector<std::string> resources;
   std::string names;
   for (const auto& [name, served] : node_.Resources()) {
+    if (served.service) continue;
     names += (names.empty() ? "" : ", ") + name;
     bool wanted = call.resources.empty();
     for (const std::string& pattern : call.resources) wanted = wanted || Matches(pattern, name);

@@ -8,7 +8,15 @@ CatalogResource ReadCatalogEntry(const v1::CatalogEntry& from) {
           .kind = from.kind(),
           .identity = from.identity(),
           .server = from.server(),
-          .agents = {from.agents().begin(), from.agents().end()}};
+          .agents = {from.agents().begin(), from.agents().end()},
+          .outbox = from.outbox(),
+          .service = from.service()};
+}
+
+void WriteLoggedEntry(const CatalogResource& from, v1::CatalogEntry* to) {
+  WriteCatalogEntry(from, to);
+  to->set_outbox(from.outbox);
+  to->set_service(from.service);
 }
 
 }  // namespace
@@ -16,7 +24,7 @@ CatalogResource ReadCatalogEntry(const v1::CatalogEntry& from) {
 void Write(const CatalogChange& record, v1::LogRecord* to) {
   v1::CatalogChange* change = to->mutable_catalog_change();
   change->set_kind(static_cast<v1::CatalogChange::Kind>(record.kind));
-  WriteCatalogEntry(record.resource, change->mutable_resource());
+  WriteLoggedEntry(record.resource, change->mutable_resource());
 }
 
 void Write(const AgentDrained& record, v1::LogRecord* to) {
@@ -40,7 +48,7 @@ Result<CatalogChange> Read(const v1::CatalogChange& proto) {
 // Writes no field for a state without these records, so that older versions can read the snapshot.
 void WriteCatalog(const DecisionTable::State& state, v1::TableSnapshot* proto) {
   for (const auto& [name, entry] : state.catalog.resources)
-    WriteCatalogEntry(entry, proto->add_catalog());
+    WriteLoggedEntry(entry, proto->add_catalog());
   proto->set_catalog_shrunk(state.catalog.shrunk);
   proto->set_catalog_unconfirmed(state.catalog.unconfirmed);
   for (const auto& [incarnation, keep_ms] : state.maintenance.drains) {

@@ -278,6 +278,11 @@ const std::vector<LinkId>& AgentRegistry::ServingLinks(const std::string& resour
   return it == by_resource_.end() ? kNone : it->second;
 }
 
+bool AgentRegistry::Link::Seals(const std::string& resource) const {
+  const auto served = std::ranges::find(hello.resources, resource, &ServedResource::name);
+  return served != hello.resources.end() && served->outbox;
+}
+
 const ServedResource* AgentRegistry::Known(const std::string& resource) const {
   auto it = known_.find(resource);
   return it == known_.end() ? nullptr : &it->second;
@@ -312,7 +317,9 @@ void AgentRegistry::Sight(const AgentHello& hello) {
                      .kind = Utf8Prefix(served.kind, kDescriptionBytesMax),
                      .identity = Utf8Prefix(served.identity, kDescriptionBytesMax),
                      .server = Utf8Prefix(served.server, kDescriptionBytesMax),
-                     .agents = {hello.agent_id}});
+                     .agents = {hello.agent_id},
+                     .outbox = served.outbox,
+                     .service = served.service});
   }
 }
 

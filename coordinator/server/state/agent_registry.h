@@ -41,6 +41,7 @@ class AgentRegistry {
 
     bool Serves(const std::string& resource) const;
     bool Announces(const std::string& resource) const;
+    bool Seals(const std::string& resource) const;
     Standing StandingOf(const std::string& resource) const;
     std::string WhyRefused(const std::string& resource) const;
     void Hear(const link::ResourceTrouble& trouble);

@@ -76,6 +76,14 @@ bool Node::HasResource(const std::string& name) const {
          agents_.unrecorded().Find(name) != nullptr;
 }
 
+bool Node::HasOutbox(const std::string& name) const {
+  for (const ResourceCatalog* part : {&table().state().catalog, &agents_.unrecorded()}) {
+    const CatalogResource* entry = part->Find(name);
+    if (entry != nullptr && entry->outbox) return true;
+  }
+  return false;
+}
+
 std::string Node::WhyCatalogIncomplete() const {
   constexpr Term kFirstLeaderTerm = 2;  // Bootstrap writes term 1.
   const std::string prefix = "databases may be missing: ";

@@ -140,6 +140,8 @@ class Node {
   // One entry of Resources(); empty if there is none.
   CatalogResource CatalogEntry(const std::string& name) const;
   bool HasResource(const std::string& name) const;
+  // Whether any agent has ever announced an outbox there.
+  bool HasOutbox(const std::string& name) const;
   // Why Resources() may lack some, with the remedy; empty: it is complete.
   std::string WhyCatalogIncomplete() const;
   // Appends that reason, if any, as resource "*".

@@ -134,6 +134,18 @@ Refusal RefusalOf(RegistrationRefusal why, const Gtrid& gtrid) {
   return {FailedPrecondition(std::move(message)), Reason::kNotActive};
 }
 
+std::optional<Refusal> WhyUnsealed(const Node& node, const AgentRegistry::Link& link,
+                                   const std::string& resource) {
+  if (link.Seals(resource) || !node.HasOutbox(resource)) return std::nullopt;
+  const std::string why =
+      link.hello.manages_outboxes
+          ? " has not found it: retry, or run `assentctl resource init " + resource + " --outbox`"
+          : " is too old for one: upgrade it";
+  return Refusal{ResourceExhausted("resource " + resource + " has an outbox, but agent " +
+                                   link.hello.agent_id + why),
+                 Reason::kLimit, kFullRetryMs};
+}
+
 // Reported as a limit, so that clients wait and retry.
 std::optional<Refusal> WhyNotNewBranch(const Node& node, const std::string& resource,
                                        const AgentRegistry::Link* link) {
@@ -152,6 +164,8 @@ std::optional<Refusal> WhyNotNewBranch(const Node& node, const std::string& reso
     return Refusal{ResourceExhausted(link->WhyRefused(resource) + "; see `assentctl status`"),
                    Reason::kLimit, kPausedRetryMs};
   }
+  if (auto refusal = link == nullptr ? std::nullopt : WhyUnsealed(node, *link, resource))
+    return refusal;
   if (link != nullptr && node.agents().IsDrained(*link, node.now())) {
     return Refusal{ResourceExhausted("agent " + link->hello.agent_id + " of resource " + resource +
                                      " is being drained: retry later"),

@@ -24,6 +24,9 @@ std::optional<Refusal> WhyNotBranch(Node& node, const BranchAsked& asked);
 // The same for a new branch at this agent; null if the agent is not chosen yet.
 std::optional<Refusal> WhyNotNewBranch(const Node& node, const std::string& resource,
                                        const AgentRegistry::Link* link);
+// The same for any attempt at this agent, which has to seal it if the resource has an outbox.
+std::optional<Refusal> WhyUnsealed(const Node& node, const AgentRegistry::Link& link,
+                                   const std::string& resource);
 // The same for a branch of a three-phase commit that this agent holds.
 std::optional<Refusal> WhyNotVoter(const AgentRegistry::Link& link, const std::string& resource);
 

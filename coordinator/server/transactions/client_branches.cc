@@ -39,6 +39,7 @@ BegunBranch Describe(const Node& node, const BranchAsked& asked) {
   if (!asked.app_held) return branch;
   if (const ServedResource* served = node.agents().AsServed(asked.resource)) {
     branch.served = *served;
+    branch.served.outbox = node.HasOutbox(asked.resource);
     if (asked.app_held->promoted) branch.local_name = asked.app_held->local_name;
   }
   const ResourceHistory* history = node.table().state().histories.Find(asked.resource);

@@ -501,6 +501,8 @@ std::optional<Refusal> LiveTransactions::WhyNotHeldBy(const AgentRegistry::Link&
                                                       const RegisterAsked& asked) const {
   if (!asked.again) {
     if (auto refusal = WhyNotNewBranch(node_, asked.resource, &link)) return refusal;
+  } else if (auto refusal = WhyUnsealed(node_, link, asked.resource)) {
+    return refusal;
   }
   if (auto refusal =
           WhyNotPromoted(node_, asked.resource, asked.app_held, IsolationOf(asked.gtrid))) {
