@@ -116,10 +116,11 @@ int main(int argc, char** argv) {
     const Result<std::string> text = agent::ReadPassword(resource);
     if (text.ok()) password.Renew(*text);  // Else the database will say what is missing.
   }
-  auto server = agent::Server::Start(
-      options, [&passwords](const agent::ResourceOptions& resource, const std::string& cluster) {
-        return MakeManager(resource, passwords.at(resource.name), cluster);
-      });
+  auto server = agent::Server::Start(options, [&passwords](const agent::ResourceOptions& resource,
+                                                           const std::string& cluster) {
+    const std::string& login = resource.service_of.empty() ? resource.name : resource.service_of;
+    return MakeManager(resource, passwords.at(login), cluster);
+  });
   if (!server.ok()) {
     LogError("start_failed", {{"error", server.status().message()}});
     return 1;

@@ -37,9 +37,11 @@ void KeepStacksSmall() {
 
 }  // namespace
 
-Server::Server(const Options& options, std::unique_ptr<Journal> journal, ManagerFactory factory)
-    : options_(options),
+Server::Server(const Options& options, std::unique_ptr<Journal> journal,
+               std::unique_ptr<Outboxes> outboxes, ManagerFactory factory)
+    : options_(WithServiceResources(options)),
       journal_(std::move(journal)),
+      outboxes_(std::move(outboxes)),
       process_(
           options.data_dir, options.tls.empty()
                                 ? metrics::Process::CertificateEnds{}
@@ -47,9 +49,12 @@ Server::Server(const Options& options, std::unique_ptr<Journal> journal, Manager
   auto reach = [this, factory = std::move(factory)](const ResourceOptions& resource,
                                                     const std::string& cluster,
                                                     ResourceMetrics& metrics) {
-    return std::make_unique<DatabaseThreads>(options_, resource.name,
-                                             Gated(Measured(factory(resource, cluster), metrics)),
-                                             inbox_, result_memory_);
+    return std::make_unique<DatabaseThreads>(
+        options_, resource.name,
+        Gated(Measured(outboxes_->Extend(resource, factory(resource, cluster)), metrics)), inbox_,
+        result_memory_, [&](adapters::ResourceManager& manager, std::function<void()> probe_soon) {
+          return outboxes_->Start(resource, manager, inbox_, std::move(probe_soon));
+        });
   };
   driver_ = std::make_unique<Driver>(options_, *journal_, clock_, std::move(reach), inbox_);
   driver_->GuardWith(guard_);
@@ -67,10 +72,13 @@ Result<std::unique_ptr<Server>> Server::Start(const Options& options, ManagerFac
   if (!server_credentials.ok()) return server_credentials.status();
   auto channel_credentials = rpc::RenewedChannelCredentials::Make(options.tls.ForDialing());
   if (!channel_credentials.ok()) return channel_credentials.status();
+  auto outboxes = Outboxes::Open(options);
+  if (!outboxes.ok()) return outboxes.status();
   auto journal = Journal::Open(options.data_dir, options.agent_id, disk);
   if (!journal.ok()) return journal.status();
 
-  std::unique_ptr<Server> server(new Server(options, *std::move(journal), std::move(factory)));
+  std::unique_ptr<Server> server(
+      new Server(options, *std::move(journal), *std::move(outboxes), std::move(factory)));
   if (Status policy = server->guard_.Open(options.data_dir); !policy.ok()) return policy;
   if (Status listening = server->Listen(*server_credentials); !listening.ok()) return listening;
   if (!http::IsOff(options.api_listen)) {
@@ -165,6 +173,7 @@ Status Server::OpenPages() {
     for (const Link* link : links_->All()) links.push_back(&link->metrics());
     rpc::LinkMetrics::Expose(rpc::LinkMetrics::End::kAgent, links, page);
     direct::Server::Expose(direct_.get(), page);
+    outboxes_->Expose(page);
     process_.Expose(page);
     guard_.Expose(page);
     return {.content_type = metrics::kTextFormat, .body = page.Text()};

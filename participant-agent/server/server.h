@@ -20,6 +20,7 @@
 #include "participant-agent/server/driver/driver.h"
 #include "participant-agent/server/links/links.h"
 #include "participant-agent/server/links/voter_links.h"
+#include "participant-agent/server/outbox/outboxes.h"
 
 namespace assent::agent {
 
@@ -45,7 +46,8 @@ class Server {
   int port() const { return port_->number(); }
 
  private:
-  Server(const Options& options, std::unique_ptr<Journal> journal, ManagerFactory factory);
+  Server(const Options& options, std::unique_ptr<Journal> journal,
+         std::unique_ptr<Outboxes> outboxes, ManagerFactory factory);
   Status Listen(std::shared_ptr<grpc::ServerCredentials> credentials);
   Status ListenForVoters(std::shared_ptr<grpc::ServerCredentials> credentials);
   Status OpenPages();
@@ -58,6 +60,7 @@ class Server {
   std::unique_ptr<Links> links_;
   const SystemClock clock_;
   ResultMemory result_memory_;
+  const std::unique_ptr<Outboxes> outboxes_;
   std::unique_ptr<Driver> driver_;
   std::unique_ptr<VoterLinks> voter_links_;
   BranchServiceImpl service_{{inbox_, guard_}};

@@ -152,6 +152,7 @@ void AddOptions(OptionSet& set, Options* options) {
     }
     return problems;
   });
+  AddDestinationOptions(set, options);
   set.AddCheck([options] { return ValidateOptions(*options); });
 }
 
@@ -294,22 +295,28 @@ std::string AdvertisedAddress(const Options& options, int port) {
 }
 
 Result<std::string> ReadPassword(const ResourceOptions& resource) {
-  if (!resource.password_env.empty()) {
-    const char* value = std::getenv(resource.password_env.c_str());
+  if (resource.password_env.empty() && resource.password_file.empty()) return resource.url_password;
+  return ReadSecret("password", resource.password_file, resource.password_env);
+}
+
+Result<std::string> ReadSecret(const std::string& key, const std::string& file,
+                               const std::string& variable) {
+  if (!variable.empty()) {
+    const char* value = std::getenv(variable.c_str());
     if (value == nullptr) {
-      return FailedPrecondition("password_env names " + resource.password_env +
+      return FailedPrecondition(key + "_env names " + variable +
                                 ", which is not set in the environment");
     }
     return WithoutLineEnd(value);
   }
-  if (resource.password_file.empty()) return resource.url_password;
-  Result<std::string> text = ReadPrivateFile("password_file", resource.password_file);
+  if (file.empty()) return std::string();
+  Result<std::string> text = ReadPrivateFile(key + "_file", file);
   if (!text.ok()) return text.status();
   // Spaces are part of the password. Later lines are ignored.
   std::string password = WithoutLineEnd(text->substr(0, text->find('\n')));
   if (password.empty() && (text->empty() || text->find_first_not_of("\r\n") != std::string::npos)) {
-    return FailedPrecondition("password_file " + resource.password_file +
-                              ": its first line is empty; write the password there");
+    return FailedPrecondition(key + "_file " + file + ": its first line is empty; write the " +
+                              key + " there");
   }
   return password;
 }

@@ -12,6 +12,7 @@
 #include "base/config/common_options.h"
 #include "base/status.h"
 #include "participant-agent/core/session_shares.h"
+#include "participant-agent/server/config/destination_options.h"
 
 namespace assent::agent {
 
@@ -37,6 +38,7 @@ struct ResourceOptions {
   std::string url_password{};
   std::map<std::string, std::string> url_parameters{};
   std::vector<std::string> url_unused{};
+  std::string service_of{};  // For the resource of a [[service]]: the one that it is a copy of.
 };
 
 struct Options : CommonOptions {
@@ -61,6 +63,10 @@ struct Options : CommonOptions {
   std::chrono::milliseconds finish_grace{2'000};
   bool repin = false;
   std::vector<ResourceOptions> resources;
+  std::chrono::milliseconds outbox_poll{50};
+  std::chrono::milliseconds inbox_retention = std::chrono::days(7);
+  std::vector<DestinationOptions> destinations;
+  std::vector<DestinationOptions> services;
 };
 
 inline constexpr size_t kResourcesMax = 100;
@@ -80,6 +86,9 @@ std::string AdvertisedAddress(const Options& options, int port);
 // terminator; empty if neither is given. Errors of ReadPrivateFile. FAILED_PRECONDITION: the
 // first line alone is empty, or the variable is not set.
 Result<std::string> ReadPassword(const ResourceOptions& resource);
+// The same for the keys KEY_file and KEY_env.
+Result<std::string> ReadSecret(const std::string& key, const std::string& file,
+                               const std::string& variable);
 
 // With "auto", an agent whose configuration keeps a coordinator's callers out continues to do so.
 inline bool RunsBatches(const Options& options) {

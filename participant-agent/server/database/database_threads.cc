@@ -6,7 +6,8 @@ namespace assent::agent {
 
 DatabaseThreads::DatabaseThreads(const Options& options, const std::string& resource,
                                  std::unique_ptr<adapters::ResourceManager> manager,
-                                 EventInbox& driver, ResultMemory& memory)
+                                 EventInbox& driver, ResultMemory& memory,
+                                 const OutboxFactory& start_outbox)
     : manager_(std::move(manager)),
       sessions_(*manager_, driver, memory, options.sessions_max),
       finishers_(*manager_, driver, options.finish_sessions),
@@ -20,9 +21,11 @@ DatabaseThreads::DatabaseThreads(const Options& options, const std::string& reso
       losses_(resource, *manager_, driver),
       address_(*manager_, Duration(options.address_check_interval)),
       watcher_(resource, *manager_, driver, losses_, finishers_,
-               Duration(options.recovery_scan_interval)) {}
+               Duration(options.recovery_scan_interval)),
+      outbox_(start_outbox(*manager_, [this] { ProbeSoon(); })) {}
 
 void DatabaseThreads::Stop() {
+  outbox_->Stop();
   watcher_.Stop();
   address_.Stop();
   history_.Stop();

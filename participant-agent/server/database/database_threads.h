@@ -3,6 +3,7 @@
 #pragma once
 
 #include <chrono>
+#include <functional>
 #include <memory>
 #include <string>
 #include <utility>
@@ -27,10 +28,14 @@ namespace assent::agent {
 
 class DatabaseThreads final : public Database {
  public:
+  // Receives the adapter, and a function that does what ProbeSoon does.
+  using OutboxFactory =
+      std::function<std::unique_ptr<Outbox>(adapters::ResourceManager&, std::function<void()>)>;
+
   // `driver` and `memory` must outlive it.
   DatabaseThreads(const Options& options, const std::string& resource,
                   std::unique_ptr<adapters::ResourceManager> manager, EventInbox& driver,
-                  ResultMemory& memory);
+                  ResultMemory& memory, const OutboxFactory& start_outbox);
 
   Session* Acquire() override {
     finishers_.MakeWay();
@@ -92,6 +97,9 @@ class DatabaseThreads final : public Database {
     history_.Post(from, query);
   }
 
+  Outbox* outbox() override { return outbox_.get(); }
+  void ProbeSoon() override { watcher_.ProbeSoon(); }
+
   void AskAllNow() override { watcher_.AskAllNow(); }
   void Forget(const Gid& gid) override { watcher_.Forget(gid); }
   void Committed(const Gid& gid, const adapters::Evidence& evidence) override {
@@ -113,6 +121,7 @@ class DatabaseThreads final : public Database {
   LossReview losses_;
   AddressWatcher address_;
   ResourceWatcher watcher_;
+  const std::unique_ptr<Outbox> outbox_;
 };
 
 }  // namespace assent::agent

@@ -53,6 +53,10 @@ class GatedManager final : public ResourceManager {
   Result<std::unique_ptr<adapters::OrderGuard>> OpenOrderGuard() override {
     return manager_->OpenOrderGuard();
   }
+  Result<std::unique_ptr<adapters::SqlSession>> OpenSqlSession() override {
+    if (auto refusal = Closed()) return Unavailable(refusal->detail);
+    return manager_->OpenSqlSession();
+  }
 
  private:
   std::optional<WorkError> Closed() EXCLUDES(mutex_) {

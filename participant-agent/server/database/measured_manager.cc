@@ -245,6 +245,9 @@ class MeasuredManager final : public adapters::ResourceManager {
   Result<std::unique_ptr<adapters::OrderGuard>> OpenOrderGuard() override {
     return manager_->OpenOrderGuard();
   }
+  Result<std::unique_ptr<adapters::SqlSession>> OpenSqlSession() override {
+    return manager_->OpenSqlSession();
+  }
 
  private:
   template <typename MeasuredSession, typename Session>

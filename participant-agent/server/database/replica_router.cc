@@ -184,6 +184,9 @@ class RoutingManager final : public adapters::ResourceManager {
   Result<std::unique_ptr<adapters::OrderGuard>> OpenOrderGuard() override {
     return primary_->OpenOrderGuard();
   }
+  Result<std::unique_ptr<adapters::SqlSession>> OpenSqlSession() override {
+    return primary_->OpenSqlSession();
+  }
 
  private:
   const std::unique_ptr<ResourceManager> primary_;

@@ -45,6 +45,12 @@ void ResourceWatcher::AskAllNow() {
   changed_.NotifyAll();
 }
 
+void ResourceWatcher::ProbeSoon() {
+  MutexLock lock(mutex_);
+  probe_due_ = true;
+  changed_.NotifyAll();
+}
+
 void ResourceWatcher::Forget(const Gid& gid) {
   MutexLock lock(mutex_);
   if (forgotten_.size() < kForgottenMax) forgotten_.push_back(gid);
@@ -73,7 +79,8 @@ std::vector<Gid> ResourceWatcher::Unforgotten(bool ask_all) {
 bool ResourceWatcher::Wait(Duration pause, bool asked_is_enough, bool* ask_all) {
   const MonotonicTime until = std::chrono::steady_clock::now() + pause;
   MutexLock lock(mutex_);
-  while (!stopping_ && !(ask_all_ && asked_is_enough) && changed_.WaitUntil(mutex_, until)) {
+  while (!stopping_ && !probe_due_ && !(ask_all_ && asked_is_enough) &&
+         changed_.WaitUntil(mutex_, until)) {
   }
   *ask_all = std::exchange(ask_all_, false);
   return !stopping_;
@@ -90,6 +97,7 @@ void ResourceWatcher::Run() {
   bool sees_finding = false;
   do {
     owed = owed || ask_all;
+    if (probe_due_.exchange(false)) fit = false;
     if (finishers_.WorksOffBacklog() && fit && !owed && ++left_out <= kLeftOutMax) continue;
     left_out = 0;
     bool reached = true;

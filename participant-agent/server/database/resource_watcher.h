@@ -3,6 +3,7 @@
 // session. It has a dedicated thread and session.
 #pragma once
 
+#include <atomic>
 #include <memory>
 #include <string>
 #include <thread>
@@ -29,6 +30,7 @@ class ResourceWatcher {
 
   // Lists immediately with ask_all set, unless the database denies access. Thread-safe.
   void AskAllNow() EXCLUDES(mutex_);
+  void ProbeSoon() EXCLUDES(mutex_);
   // Deletes the branch's witness after the next listing. Thread-safe.
   void Forget(const Gid& gid) EXCLUDES(mutex_);
   void Stop() EXCLUDES(mutex_);
@@ -57,6 +59,7 @@ class ResourceWatcher {
   CondVar changed_;
   bool stopping_ GUARDED_BY(mutex_) = false;
   bool ask_all_ GUARDED_BY(mutex_) = false;
+  std::atomic<bool> probe_due_ = false;
   std::vector<Gid> forgotten_ GUARDED_BY(mutex_);
   MonotonicTime reads_witnesses_{};  // Earliest next read. Watcher thread only.
   std::thread thread_;

@@ -46,7 +46,8 @@ void Coordinators::SendHello(std::vector<link::ServedResource> served, bool chec
             .recalls_votes = true,
             .isolates = true,
             .checks_history = checks_history,
-            .client_address = options_.advertise};
+            .client_address = options_.advertise,
+            .manages_outboxes = true};
   for (const ResourceOptions& resource : options_.resources) {
     hello_.configured.push_back(resource.name);
   }

@@ -189,6 +189,7 @@ void Driver::On(LinkSaid& event) {
   }
   for (const link::LocksAsked& asked : said.lock_looks) locks_.Ask(asked, peer.group);
   sessions_.Hear(said);
+  outboxes_.Take(peer, said);
   for (const link::BatchPart& part : said.batch_parts) {
     if (!run_batch_) break;
     run_batch_(part, [this, link = peer.link](link::BatchPartDone done) {
@@ -202,6 +203,7 @@ void Driver::On(LinkSaid& event) {
 void Driver::On(ResourceProbed& event) {
   const bool changed = resources_.At(event.resource).Probed(event);
   if (changed && (resources_.AllProbed() || !coordinators_.hello_due())) SendHello();
+  outboxes_.Probed(resources_.At(event.resource));
 }
 
 void Driver::On(ResourceUnreachable& event) {

@@ -4,6 +4,7 @@
 #pragma once
 
 #include "participant-agent/server/driver/operator_requests.h"
+#include "participant-agent/server/driver/outbox_messages.h"
 #include "participant-agent/server/driver/owner_checks.h"
 #include "participant-agent/server/driver/policy_sync.h"
 #include "participant-agent/server/driver/recovery.h"
@@ -64,6 +65,9 @@ class Driver final : private VoterSeats::Branches, private BranchTable::Listener
   void On(InspectionDone& event) { operators_.On(event); }
   void On(ExaminationDone& event) { operators_.On(event); }
   void On(QueryNews& event) { operators_.On(event); }
+  void On(SealsAsked& event) { outboxes_.On(event); }
+  void On(OutboxCommandDone& event) { outboxes_.On(event); }
+  void On(OutboxChecked& event) { health_.SetOutboxProblem(event.resource, event.problem); }
   void On(LinkDown& event) { coordinators_.On(event); }
   void On(JournalForced& event) { journal_.Forced(event.news); }
   void On(VotersAsked& event) { seats_.AskAll(event.asks, event.reply); }
@@ -110,6 +114,7 @@ class Driver final : private VoterSeats::Branches, private BranchTable::Listener
   HealthReporter health_;
   SessionMonitor sessions_{journal_, clock_, coordinators_, resources_, branches_, health_};
   OperatorRequests operators_;
+  OutboxMessages outboxes_{coordinators_, resources_};
 };
 
 }  // namespace assent::agent

@@ -97,6 +97,7 @@ std::string HealthReporter::ProblemOf(const Resource& resource, const State& sta
     return "the last check found: " + resource.problem() + "; run assentctl doctor " +
            resource.name() + " to check again and see the remedy";
   }
+  if (!state.outbox.empty()) return state.outbox;
   return own_problem_.empty() ? "" : "the agent is running but needs attention: " + own_problem_;
 }
 

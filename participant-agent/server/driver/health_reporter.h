@@ -31,13 +31,18 @@ class HealthReporter {
   void SetSessionProblem(const std::string& name, const std::string& problem) {
     if (std::exchange(states_[name].sessions, problem) != problem) Update(name);
   }
+  void SetOutboxProblem(const std::string& name, const std::string& problem) {
+    states_[name].outbox = problem;
+    Update(name);
+  }
   void On(BranchesMissing& event);
 
  private:
   struct State {
     std::string reported;
     std::string sessions;  // From SessionMonitor.
-    size_t lost = 0;       // Commits of this agent that the database has lost.
+    std::string outbox;
+    size_t lost = 0;  // Commits of this agent that the database has lost.
     Gtrid last_lost;
   };
 

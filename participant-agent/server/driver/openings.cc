@@ -375,6 +375,7 @@ void Openings::Enlisted(const Gid& gid, Opening& opening, Duration remaining) {
   adapters::BranchTerms terms{.remaining = remaining, .serializable = opening.start.ordered};
   if (resource.report().has_value()) {
     terms.agent = {.user = resource.options().user, .identity = resource.report()->identity};
+    if (resource.report()->has_outbox) terms.outbox = resource.options().database;
   }
   if (enlisting.app_held.promoted) {
     terms.promotion = {enlisting.app_held.local_name, resource.options().database};

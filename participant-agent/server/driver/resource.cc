@@ -44,9 +44,9 @@ bool Resource::Probed(ResourceProbed& event) {
     }
     event.report = *report_;
   }
-  const bool changed = !report_.has_value() || refusal_ != refusal ||
-                       report_->server != event.report.server ||
-                       report_->identity != event.report.identity;
+  const bool changed =
+      !report_.has_value() || refusal_ != refusal || report_->server != event.report.server ||
+      report_->identity != event.report.identity || report_->has_outbox != event.report.has_outbox;
   report_ = std::move(event.report);
   refusal_ = std::move(refusal);
   unreachable_.clear();

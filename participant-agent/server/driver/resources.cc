@@ -35,7 +35,9 @@ std::vector<link::ServedResource> Resources::Served() const {
          .identity = resource.report()->identity,
          .server = resource.report()->server,
          .user = resource.options().user,
-         .names_database = resource.kind().needs_local_name ? resource.options().database : ""});
+         .names_database = resource.kind().needs_local_name ? resource.options().database : "",
+         .outbox = resource.report()->has_outbox,
+         .service = !resource.options().service_of.empty()});
   }
   return served;
 }

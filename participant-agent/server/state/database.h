@@ -12,6 +12,7 @@
 #include "adapters/resource_manager.h"
 #include "participant-agent/core/branch.h"
 #include "participant-agent/server/state/events.h"
+#include "participant-agent/server/state/outbox.h"
 
 namespace assent::agent {
 
@@ -114,6 +115,12 @@ class Database {
   virtual bool ChecksHistory() const { return false; }
   // HistoryChecked follows. Only if ChecksHistory.
   virtual void CheckHistory(CoordinatorLink* /*from*/, const history::Query& /*query*/) {}
+
+  // ---- Messages ----
+  // Null if this kind of database has none.
+  virtual Outbox* outbox() { return nullptr; }
+  // ResourceProbed or ResourceUnreachable follows.
+  virtual void ProbeSoon() {}
 
   // ---- Recovery scans: unsolicited ResourceProbed, ResourceUnreachable and ResourceListed ----
   // Lists immediately with ask_all set, unless the database denies access.

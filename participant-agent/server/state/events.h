@@ -267,6 +267,19 @@ struct QueryNews {
   link::QueryTold told;
 };
 
+// From the outbox of a resource.
+struct SealsAsked {
+  link::SealQuestion question;
+};
+struct OutboxChecked {
+  std::string resource;
+  std::string problem;  // Empty: it is resolved.
+};
+struct OutboxCommandDone {
+  CoordinatorLink* from = nullptr;
+  link::OutboxCommandDone done;
+};
+
 // ---- The coordinators ---------------------------------------------------------------------------
 
 struct LinkWelcomed {
@@ -300,7 +313,8 @@ using Event =
                  PrepareDone, RollbackDone, FinishDone, LooksDone, RoleChecked, LocksRead,
                  SessionsRead, ResourceProbed, ResourceUnreachable, ResourceListed, BranchesMissing,
                  InspectionDone, ExaminationDone, QueryNews, HistoryChecked, LinkWelcomed, LinkSaid,
-                 LinkDown, JournalForced, VotersAsked, VotersReplied>;
+                 LinkDown, JournalForced, VotersAsked, VotersReplied, SealsAsked, OutboxChecked,
+                 OutboxCommandDone>;
 using EventInbox = HelpedInbox<Event>;
 
 // The limit on queued service calls. The driver's other events are bounded by the number of

@@ -1,0 +1,146 @@
+#include "participant-agent/server/outbox/commands.h"
+
+#include <algorithm>
+#include <charconv>
+
+#include "base/visible.h"
+#include "outbox/store/schema.h"
+
+namespace assent::agent {
+namespace {
+
+using OutboxAction = v1::ManageOutboxRequest;
+
+std::string IdOf(const outbox::RowId& row) { return std::to_string(row.seq) + ":" + row.id; }
+
+void FillMessage(const outbox::Listed& from, bool payload, v1::OutboxMessage* to) {
+  const outbox::Message& message = from.message;
+  to->set_id(IdOf(message.row));
+  if (message.key) to->set_key(*message.key);
+  to->set_operation(outbox::OperationName(message.operation));
+  to->set_action(message.action);
+  to->set_payload_bytes(static_cast<uint64_t>(from.payload_bytes));
+  to->set_age_ms(static_cast<uint64_t>(std::max<int64_t>(from.age.count(), 0)));
+  to->set_sealed_by(Visible(message.sealed_by));
+  to->set_failures(static_cast<uint32_t>(message.failures));
+  to->set_blocked_by(Visible(from.blocked_by));
+  if (!payload) return;
+  to->set_payload(message.payload);
+  for (const auto& [name, value] : message.headers) to->add_headers(Visible(name + ": " + value));
+}
+
+Status NoSuchDestination(const std::string& name) {
+  return NotFound("the outbox has no destination '" + Visible(name) +
+                  "': see `assentctl outbox list`");
+}
+
+Result<outbox::Listed> FindMessage(outbox::Store& store, const OutboxAction& request) {
+  const std::string& id = request.id();
+  int64_t seq = 0;
+  std::from_chars(id.data(), id.data() + id.size(), seq);
+  auto found = store.Find(request.destination(), seq);
+  if (!found.ok()) return found.status();
+  if (*found && IdOf((*found)->message.row) == id) return **std::move(found);
+  return NotFound("destination '" + Visible(request.destination()) + "' has no message '" +
+                  Visible(id) +
+                  "': pass an id that `assentctl outbox list` shows; it may have been delivered");
+}
+
+Status DiscardMessage(outbox::Store& store, const outbox::Listed& row) {
+  if (row.message.operation == outbox::Operation::kOpen) {
+    return FailedPrecondition("this try is undecided: wait until its transaction has ended");
+  }
+  return store.Delete(row.destination, {row.message.row});
+}
+
+Status RemoveDestination(outbox::Store& store, const std::string& name) {
+  const auto rows = store.List(name, /*blocked=*/false, 1);
+  if (!rows.ok()) return rows.status();
+  if (!rows->empty()) {
+    return FailedPrecondition("destination " + Visible(name) +
+                              " has messages: deliver or discard them first");
+  }
+  const Result<bool> known = store.Unregister(name);
+  return !known.ok() || *known ? known.status() : NoSuchDestination(name);
+}
+
+Status Act(outbox::Store& store, const OutboxAction& request, v1::OutboxReply* reply) {
+  const std::string& name = request.destination();
+  switch (request.action()) {
+    case OutboxAction::PAUSE:
+    case OutboxAction::RESUME: {
+      const Result<bool> known = store.SetPaused(name, request.action() == OutboxAction::PAUSE);
+      return !known.ok() || *known ? known.status() : NoSuchDestination(name);
+    }
+    case OutboxAction::RETRY: {
+      const auto backlogs = store.Survey();
+      if (!backlogs.ok()) return backlogs.status();
+      if (std::ranges::count(*backlogs, name, &outbox::Backlog::destination) == 0)
+        return NoSuchDestination(name);
+      const Result<int64_t> keys = store.Unblock(name);
+      if (keys.ok()) reply->set_changed(static_cast<uint64_t>(*keys));
+      return keys.status();
+    }
+    case OutboxAction::REMOVE:
+      return RemoveDestination(store, name);
+    case OutboxAction::SHOW:
+    case OutboxAction::DISCARD: {
+      const Result<outbox::Listed> row = FindMessage(store, request);
+      if (!row.ok()) return row.status();
+      FillMessage(*row, request.payload(), reply->add_messages());
+      return request.action() == OutboxAction::DISCARD ? DiscardMessage(store, *row) : Ok();
+    }
+    case OutboxAction::RELEASE: {
+      const Result<int64_t> seals = store.Release(request.gtrid());
+      if (!seals.ok() || *seals > 0) return seals.status();
+      return NotFound("no message waits for transaction " + request.gtrid());
+    }
+    default:
+      return FailedPrecondition("this agent is too old for the command: upgrade it");
+  }
+}
+
+}  // namespace
+
+Result<v1::OutboxReply> ListOutbox(outbox::Store& store, const v1::ListOutboxRequest& request) {
+  const auto backlogs = store.Survey();
+  if (!backlogs.ok()) return backlogs.status();
+  v1::OutboxReply reply;
+  for (const outbox::Backlog& backlog : *backlogs) {
+    if (!request.destination().empty() && backlog.destination != request.destination()) continue;
+    v1::OutboxDestination* one = reply.add_destinations();
+    one->set_name(Visible(backlog.destination));
+    one->set_paused(backlog.paused);
+    one->set_messages(static_cast<uint64_t>(backlog.messages));
+    one->set_oldest_age_ms(static_cast<uint64_t>(std::max<int64_t>(backlog.oldest_age.count(), 0)));
+    one->set_blocked_keys(static_cast<uint64_t>(backlog.blocked_keys));
+  }
+  if (request.destination().empty()) return reply;
+  if (reply.destinations().empty()) return NoSuchDestination(request.destination());
+  const auto rows = store.List(request.destination(), request.blocked(), request.limit());
+  if (!rows.ok()) return rows.status();
+  for (const outbox::Listed& row : *rows) FillMessage(row, /*payload=*/false, reply.add_messages());
+  return reply;
+}
+
+Result<v1::OutboxReply> ManageOutbox(outbox::Store& store, const v1::ManageOutboxRequest& request) {
+  v1::OutboxReply reply;
+  if (Status status = Act(store, request, &reply); !status.ok()) return status;
+  return reply;
+}
+
+Status Install(const outbox::Database& database, bool inbox) {
+  auto session = database.manager.OpenSqlSession();
+  if (!session.ok()) return session.status();
+  const outbox::Part part = inbox ? outbox::Part::kInbox : outbox::Part::kOutbox;
+  for (const std::string& sql : outbox::SchemaStatements(database.kind, part)) {
+    const auto result = (*session)->Run(sql, {});
+    if (const auto* error = std::get_if<adapters::WorkError>(&result)) {
+      return FailedPrecondition("the agent's user could not install it: " + error->detail +
+                                "; add --print, and run that SQL as the owner of the database");
+    }
+  }
+  return Ok();
+}
+
+}  // namespace assent::agent
