@@ -294,6 +294,14 @@ Result<v1::ExamineReply> Connection::InitResource(const std::string& resource,
                        " runs an older version that lacks this command: upgrade it first");
 }
 
+Result<v1::OutboxReply> Connection::ListOutbox(const v1::ListOutboxRequest& request) {
+  return Call(&Admin::ListOutbox, request, kExamination);
+}
+
+Result<v1::OutboxReply> Connection::ManageOutbox(const v1::ManageOutboxRequest& request) {
+  return Call(&Admin::ManageOutbox, request, kExamination);
+}
+
 Result<v1::ListResourcesReply> Connection::ListResources() {
   return Read(&Admin::ListResources, v1::ListResourcesRequest());
 }

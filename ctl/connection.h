@@ -62,6 +62,8 @@ class Connection {
   Result<v1::ResolveReply> Resolve(const v1::ResolveRequest& request);
   Result<v1::ExamineReply> Examine(const v1::ExamineRequest& request);
   Result<v1::ExamineReply> InitResource(const std::string& resource, const std::string& reason);
+  Result<v1::OutboxReply> ListOutbox(const v1::ListOutboxRequest& request);
+  Result<v1::OutboxReply> ManageOutbox(const v1::ManageOutboxRequest& request);
   Result<v1::ListResourcesReply> ListResources();
   Status RemoveResource(const v1::RemoveResourceRequest& request);
   Status ConfirmResources(const std::string& reason);

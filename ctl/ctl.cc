@@ -23,6 +23,7 @@
 #include "ctl/lock_command.h"
 #include "ctl/maintenance_command.h"
 #include "ctl/member_command.h"
+#include "ctl/outbox_command.h"
 #include "ctl/policy_command.h"
 #include "ctl/render.h"
 #include "ctl/resolve_command.h"
@@ -49,6 +50,7 @@ struct Arguments {
   AskArguments ask;
   LockArguments lock;
   ResourceArguments resource;
+  OutboxArguments outbox;
   GroupsArguments groups;
   PolicyArguments policy;
   dev::Arguments dev;
@@ -68,6 +70,7 @@ int RunCommand(const std::string& command, const Arguments& arguments, const Io&
   }
   if (command.starts_with("policy "))
     return RunPolicy(command, arguments.policy, arguments.connection, io);
+  if (command == "outbox schema") return PrintSchema(arguments.outbox, io);
   if (command == "backup") return RunBackup(arguments.backup, arguments.connection, io);
   Result<Connection> connection = Connection::Make(arguments.connection);
   if (!connection.ok()) return io.Fail(connection.status());
@@ -96,6 +99,7 @@ int RunCommand(const std::string& command, const Arguments& arguments, const Io&
   if (command.starts_with("resource ")) {
     return RunResource(command, arguments.resource, *connection, io);
   }
+  if (command.starts_with("outbox ")) return RunOutbox(command, arguments.outbox, *connection, io);
   if (command.starts_with("member ")) return RunMember(command, arguments.member, *connection, io);
   return RunTransaction(command, arguments.transaction, *connection, io);
 }
@@ -132,6 +136,7 @@ void Describe(OptionSet& program, Arguments& arguments) {
   DescribeLock(program, arguments.lock);
   DescribeDoctor(program, arguments.doctor);
   DescribeResource(program, arguments.resource);
+  DescribeOutbox(program, arguments.outbox);
   DescribeMember(program, arguments.member);
   DescribeGroups(program, arguments.groups);
   DescribeBackup(program, arguments.backup);

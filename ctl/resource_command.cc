@@ -75,6 +75,9 @@ void DescribeResource(OptionSet& program, ResourceArguments& arguments) {
       resource.AddCommand("confirm", "Declare the catalog complete after a restore");
   OptionSet& init = resource.AddCommand(
       "init", "Create the table for `witness = true` now, or print the SQL to do so");
+  init.Add("outbox", &arguments.parts.outbox, "Instead, install the outbox and assent_publish");
+  init.Add("inbox", &arguments.parts.inbox, "Instead, install the inbox and assent_step");
+  init.Add("print", &arguments.print, "With --outbox or --inbox: only print the SQL");
   OptionSet& accept =
       resource.AddCommand("accept", "Let a refused server replace the resource's data");
   accept.Add("agent", &arguments.agent, "The agent of that server, if several are refused");
@@ -125,6 +128,14 @@ int RunResource(std::string_view command, const ResourceArguments& arguments,
     return report(connection.RemoveResource(request),
                   "removed " + agent + "resource " + arguments.resource);
   }
+  if (arguments.parts.outbox || arguments.parts.inbox) {
+    OutboxArguments install;
+    install.resource = arguments.resource;
+    install.parts = arguments.parts;
+    install.reason = arguments.reason;
+    return InstallSchema(install, arguments.print, connection, io);
+  }
+  if (arguments.print) return io.Fail(InvalidArgument("--print needs --outbox or --inbox"));
   const auto reply = connection.InitResource(arguments.resource, arguments.reason);
   if (!reply.ok()) return io.Fail(reply.status());
   return PrintExamination(*reply, {}, io);

@@ -6,6 +6,7 @@
 
 #include "ctl/command.h"
 #include "ctl/connection.h"
+#include "ctl/outbox_command.h"
 
 namespace assent::ctl {
 
@@ -13,6 +14,8 @@ struct ResourceArguments {
   std::string resource;
   std::string agent;
   bool force = false;
+  SchemaParts parts;
+  bool print = false;
   std::string reason;
 };
 

@@ -7,7 +7,9 @@
 #include <utility>
 
 #include "base/net/address.h"
+#include "base/read_file.h"
 #include "base/visible.h"
+#include "ctl/outbox_command.h"
 
 namespace assent::ctl::dev {
 namespace {
@@ -87,6 +89,11 @@ void Cluster::RemoveOmitted(const v1::GetStatusReply& status) {
 }
 
 Status Cluster::Start(const Arguments& arguments, const std::vector<Database>& databases) {
+  if (!arguments.destinations.empty()) {
+    Result<std::string> text = ReadFile("--destinations", arguments.destinations);
+    if (!text.ok()) return text.status();
+    destinations_ = *std::move(text);
+  }
   State& state = directory_.state();
   const auto listen = ChooseAddress(
       "--listen", arguments.listen.empty() ? state.listen : arguments.listen, 7400, err_);
@@ -171,8 +178,25 @@ Status Cluster::StartAgent(const std::string& coordinator, const std::string& li
     agent.variables.push_back(variable + "=" + database.url_text);
     config += "\n[[resource]]\nname = \"" + database.name + "\"\nurl_env = \"" + variable + "\"\n";
   }
+  if (destinations_) config += "\n" + *destinations_;
   if (Status written = directory_.Write("assent-agent.toml", config); !written.ok()) return written;
   return supervisor_.Start(agent);
+}
+
+// Each installation makes the agent reconnect, which can cut off the next one.
+Status Cluster::InstallOutboxes() {
+  if (!destinations_) return Ok();
+  for (const std::string& name : given_.resources()) {
+    Status status;
+    for (int attempt = 0; attempt < 5; ++attempt) {
+      status = Install(name, {.outbox = true, .inbox = true}, "assentctl dev", *connection_);
+      if (status.ok()) break;
+      if (Status alive = supervisor_.Watch(std::chrono::milliseconds(500)); !alive.ok())
+        return alive;
+    }
+    if (!status.ok()) return status;
+  }
+  return Ok();
 }
 
 Result<v1::GetStatusReply> Cluster::GetStatus() {

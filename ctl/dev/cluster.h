@@ -29,6 +29,8 @@ class Cluster {
 
   // Returns when the agent has connected to the coordinator.
   Status Start(const Arguments& arguments, const std::vector<Database>& databases);
+  // Does nothing without --destinations.
+  Status InstallOutboxes();
   // Runs the doctor. A failed call counts as a problem; errors are those of Supervisor::Watch.
   Result<v1::ExamineReply> Examine();
   // DEADLINE_EXCEEDED, or an error of Supervisor::Watch.
@@ -51,7 +53,8 @@ class Cluster {
   Supervisor& supervisor_;
   std::ostream& err_;
   std::string endpoint_;
-  v1::ExamineRequest given_;  // The databases of this start.
+  std::optional<std::string> destinations_;  // The text of that file.
+  v1::ExamineRequest given_;                 // The databases of this start.
   std::optional<Connection> connection_;
 };
 

@@ -132,6 +132,7 @@ Status Serve(Cluster& cluster, Supervisor& supervisor, const std::vector<Databas
                                       return Outages(status, databases).empty();
                                     });
   if (!served.ok() && served.status().code() != Code::kDeadlineExceeded) return served.status();
+  if (Status installed = cluster.InstallOutboxes(); !installed.ok()) return installed;
   for (std::string shown;;) {
     const Result<v1::GetStatusReply> status = cluster.GetStatus();
     if (status.ok()) cluster.AcceptRefused(*status);
@@ -157,6 +158,11 @@ void DescribeDev(OptionSet& program, Arguments& arguments) {
               "The coordinator's address; by default the last one used, or 127.0.0.1:7400");
   command.Add("agent_listen", &arguments.agent_listen,
               "The agent's address; by default the last one used, or 127.0.0.1:7410");
+  command
+      .Add("destinations", &arguments.destinations,
+           "File with [[destination]] and [[service]] tables for the agent. Also installs the "
+           "outbox and the inbox in every database")
+      .Path();
   command.Add("check", &arguments.check,
               "Exit after the doctor checks, with code 3 if they find a problem");
   command.Add("moved", &arguments.moved,

@@ -13,6 +13,7 @@ struct Arguments {
   std::string data_dir = ".assent-dev";
   std::string listen;
   std::string agent_listen;
+  std::string destinations;
   bool check = false;
   bool moved = false;
 };
