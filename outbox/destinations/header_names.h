@@ -7,6 +7,7 @@
 #include "base/status.h"
 #include "base/utf8_prefix.h"
 #include "base/visible.h"
+#include "outbox/core/message.h"
 
 namespace assent::outbox {
 
@@ -26,6 +27,13 @@ inline bool IsAssentHeader(std::string_view name) {
 inline Status RefuseHeader(std::string_view name, std::string_view problem) {
   return InvalidArgument("the header '" + Visible(Utf8Prefix(name, 64)) + "' " +
                          std::string(problem));
+}
+
+inline Status CheckBrokerHeaders(const Message& message) {
+  for (const auto& [name, value] : message.headers) {
+    if (IsAssentHeader(name)) return RefuseHeader(name, "is reserved");
+  }
+  return Ok();
 }
 
 }  // namespace assent::outbox

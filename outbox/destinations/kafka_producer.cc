@@ -1,0 +1,141 @@
+#include "outbox/destinations/kafka_producer.h"
+
+#include <chrono>
+#include <utility>
+
+#include "base/visible.h"
+
+namespace assent::outbox {
+namespace {
+
+using KafkaProperties = std::vector<std::pair<const char*, std::string>>;
+
+KafkaProperties PropertiesOf(const DestinationSettings& settings) {
+  std::string brokers;
+  for (const std::string& broker : settings.brokers) {
+    brokers += (brokers.empty() ? "" : ",") + broker;
+  }
+  const bool sasl = !settings.sasl_mechanism.empty();
+  return {
+      {"bootstrap.servers", brokers},
+      {"client.id", "assent-agent"},
+      {"acks", "all"},
+      {"enable.idempotence", "true"},
+      {"partitioner", "murmur2_random"},  // As in Java's producer.
+      {"linger.ms", "1"},
+      {"message.timeout.ms", std::to_string(settings.timeout.count())},
+      // Reports an unknown topic before its records time out.
+      {"topic.metadata.propagation.max.ms", std::to_string(settings.timeout.count() / 4)},
+      // A misspelled topic must not be created, least of all with the default replication.
+      {"allow.auto.create.topics", "false"},
+      // The topic's limit decides. batch.size still keeps batches under 1 MB.
+      {"message.max.bytes", std::to_string(64 << 20)},
+      {"reconnect.backoff.max.ms", "1000"},
+      {"socket.keepalive.enable", "true"},
+      {"socket.nagle.disable", "true"},
+      {"security.protocol",
+       std::string(sasl ? "sasl_" : "") + (settings.tls ? "ssl" : "plaintext")},
+      {"ssl.endpoint.identification.algorithm", "https"},
+      {"ssl.ca.location", settings.tls_ca_file},
+      {"ssl.certificate.location", settings.tls_cert_file},
+      {"ssl.key.location", settings.tls_key_file},
+      {"sasl.mechanism", settings.sasl_mechanism},
+      {"sasl.username", settings.user},
+      {"sasl.password", settings.secret},
+  };
+}
+
+}  // namespace
+
+Result<std::unique_ptr<KafkaProducer>> KafkaProducer::Create(const DestinationSettings& settings,
+                                                             KafkaLog& log) {
+  std::unique_ptr<KafkaProducer> producer(new KafkaProducer(settings, log));
+  rd_kafka_conf_t* conf = rd_kafka_conf_new();
+  rd_kafka_conf_set_opaque(conf, producer.get());
+  rd_kafka_conf_set_dr_msg_cb(conf, OnReport);
+  rd_kafka_conf_set_error_cb(conf, OnError);
+  rd_kafka_conf_set_log_cb(conf, OnLog);
+  char error[512] = "";
+  bool valid = true;
+  for (const auto& [name, value] : PropertiesOf(settings)) {
+    if (!valid || value.empty()) continue;
+    valid = rd_kafka_conf_set(conf, name, value.c_str(), error, sizeof error) == RD_KAFKA_CONF_OK;
+  }
+  if (valid) producer->handle_ = rd_kafka_new(RD_KAFKA_PRODUCER, conf, error, sizeof error);
+  if (producer->handle_ == nullptr) {
+    rd_kafka_conf_destroy(conf);
+    return Unavailable("creating a Kafka producer: " + Visible(error));
+  }
+  return producer;
+}
+
+KafkaProducer::~KafkaProducer() {
+  if (handle_ != nullptr) rd_kafka_destroy(handle_);
+}
+
+std::vector<rd_kafka_resp_err_t> KafkaProducer::Produce(std::span<const Message* const> messages,
+                                                        const std::atomic<bool>& interrupted) {
+  ASSENT_CHECK(awaited_ == 0);
+  rd_kafka_poll(handle_, 0);  // Takes the errors of the idle time, which explain nothing now.
+  connection_error_.clear();
+  reports_.assign(messages.size(), RD_KAFKA_RESP_ERR__MSG_TIMED_OUT);
+  for (size_t i = 0; i < messages.size(); ++i) {
+    if (const rd_kafka_resp_err_t error = Enqueue(*messages[i], &reports_[i])) {
+      reports_[i] = error;
+    } else {
+      ++awaited_;
+    }
+  }
+  // The library looks for expired records once a second.
+  const auto deadline = std::chrono::steady_clock::now() + timeout_ + std::chrono::seconds(1);
+  while (awaited_ > 0 && !interrupted && std::chrono::steady_clock::now() < deadline) {
+    rd_kafka_poll(handle_, 50);
+  }
+  return reports_;
+}
+
+rd_kafka_resp_err_t KafkaProducer::Enqueue(const Message& message, rd_kafka_resp_err_t* report) {
+  rd_kafka_headers_t* headers = rd_kafka_headers_new(message.headers.size() + 1);
+  const auto add = [&](const std::string& name, const std::string& value) {
+    rd_kafka_header_add(headers, name.data(), static_cast<ssize_t>(name.size()), value.data(),
+                        static_cast<ssize_t>(value.size()));
+  };
+  for (const auto& [name, value] : message.headers) add(name, value);
+  add("assent-id", message.row.id);
+  const char* key = message.key ? message.key->data() : nullptr;
+  const size_t key_bytes = message.key ? message.key->size() : 0;
+  const rd_kafka_resp_err_t error = rd_kafka_producev(
+      handle_, RD_KAFKA_V_TOPIC(topic_.c_str()), RD_KAFKA_V_MSGFLAGS(RD_KAFKA_MSG_F_COPY),
+      RD_KAFKA_V_VALUE(const_cast<char*>(message.payload.data()), message.payload.size()),
+      RD_KAFKA_V_KEY(key, key_bytes), RD_KAFKA_V_HEADERS(headers), RD_KAFKA_V_OPAQUE(report),
+      RD_KAFKA_V_END);
+  if (error) rd_kafka_headers_destroy(headers);
+  return error;
+}
+
+bool KafkaProducer::usable() const {
+  return awaited_ == 0 && rd_kafka_fatal_error(handle_, nullptr, 0) == RD_KAFKA_RESP_ERR_NO_ERROR;
+}
+
+std::string KafkaProducer::Describe(rd_kafka_resp_err_t error) const {
+  const std::string text = "topic " + topic_ + ": " + rd_kafka_err2str(error);
+  return connection_error_.empty() ? text : text + "; " + connection_error_;
+}
+
+void KafkaProducer::OnReport(rd_kafka_t*, const rd_kafka_message_t* record, void* self) {
+  *static_cast<rd_kafka_resp_err_t*>(record->_private) = record->err;
+  --static_cast<KafkaProducer*>(self)->awaited_;
+}
+
+void KafkaProducer::OnError(rd_kafka_t*, int error, const char* reason, void* self) {
+  std::string& kept = static_cast<KafkaProducer*>(self)->connection_error_;
+  // "All brokers are down" follows the error that says why.
+  if (error != RD_KAFKA_RESP_ERR__ALL_BROKERS_DOWN || kept.empty()) kept = Visible(reason);
+}
+
+void KafkaProducer::OnLog(const rd_kafka_t* handle, int level, const char* facility,
+                          const char* text) {
+  static_cast<KafkaProducer*>(rd_kafka_opaque(handle))->log_.Write(level, facility, text);
+}
+
+}  // namespace assent::outbox
