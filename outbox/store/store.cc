@@ -7,8 +7,8 @@
 #include "base/concat.h"
 #include "base/random.h"
 #include "base/utf8_prefix.h"
-#include "outbox/store/database.h"
-#include "outbox/store/reader.h"
+#include "outbox/store/message_queries.h"
+#include "outbox/store/sql_runner.h"
 
 namespace assent::outbox {
 namespace {
@@ -29,7 +29,7 @@ adapters::Value MillisecondsValue(Milliseconds time) { return static_cast<int64_
 class SqlStore final : public Store {
  public:
   SqlStore(const Dialect& dialect, std::unique_ptr<adapters::SqlSession> session)
-      : dialect_(dialect), database_(dialect, std::move(session)) {}
+      : dialect_(dialect), runner_(dialect, std::move(session)) {}
 
   // ---- The relay ----
 
@@ -39,12 +39,12 @@ class SqlStore final : public Store {
     const Values values = {destination.name, int64_t{destination.message_bytes_max},
                            destination.service};
     // In InnoDB, even an update that changes nothing waits for serializable publishers.
-    const auto same = database_.Query(
+    const auto same = runner_.Query(
         kWhat,
         "SELECT 1 FROM #destinations WHERE name = $1 AND message_bytes_max = $2 AND service = $3",
         values);
     if (!same.ok() || !same->empty()) return same.status();
-    return database_
+    return runner_
         .Change(kWhat,
                 "INSERT INTO #destinations VALUES ($1, $2, $3)" +
                     dialect_.on_conflict("name", {"message_bytes_max", "service"}),
@@ -54,21 +54,21 @@ class SqlStore final : public Store {
 
   Result<bool> Claim(const std::string& name) override {
     constexpr std::string_view kWhat = "taking the relay's lock";
-    const auto taken = database_.Query(kWhat, dialect_.claim, {name});
+    const auto taken = runner_.Query(kWhat, dialect_.claim, {name});
     if (!taken.ok()) return taken.status();
     if (IntegerOf(taken->at(0)[0]) == 0) return false;
-    const auto limited = database_.Query(kWhat, dialect_.limit_claim);
+    const auto limited = runner_.Query(kWhat, dialect_.limit_claim);
     if (!limited.ok()) return limited.status();
     return true;
   }
 
   Result<std::vector<Message>> Read(const std::string& destination, size_t limit) override {
-    return reader_.Read(destination, limit);
+    return queries_.Read(destination, limit);
   }
 
   Status Delete(const std::string& destination, const std::vector<RowId>& rows) override {
     if (rows.empty()) return Ok();
-    return database_.Change("deleting messages", dialect_.delete_rows, {destination, RowList(rows)})
+    return runner_.Change("deleting messages", dialect_.delete_rows, {destination, RowList(rows)})
         .status();
   }
 
@@ -86,10 +86,10 @@ class SqlStore final : public Store {
 
   Result<std::vector<Seal>> ListSeals(const std::string& after_token, size_t limit) override {
     auto rows =
-        database_.Query("listing seals",
-                        "SELECT token, gtrid FROM #seals WHERE token > $1 ORDER BY token LIMIT " +
-                            std::to_string(std::min<size_t>(limit, INT32_MAX)),
-                        {after_token});
+        runner_.Query("listing seals",
+                      "SELECT token, gtrid FROM #seals WHERE token > $1 ORDER BY token LIMIT " +
+                          std::to_string(std::min<size_t>(limit, INT32_MAX)),
+                      {after_token});
     if (!rows.ok()) return rows.status();
     std::vector<Seal> seals;
     for (Values& row : *rows) seals.push_back({TakeString(row[0]), TakeString(row[1])});
@@ -101,8 +101,8 @@ class SqlStore final : public Store {
   }
 
   Result<bool> PruneOutbox() override {
-    const auto keys = database_.Change("pruning keys", dialect_.prune_keys,
-                                       {MillisecondsValue(kKeyRowRetention)});
+    const auto keys =
+        runner_.Change("pruning keys", dialect_.prune_keys, {MillisecondsValue(kKeyRowRetention)});
     if (!keys.ok()) return keys.status();
     const auto more_blocks = PruneBlocks();
     if (!more_blocks.ok()) return more_blocks.status();
@@ -111,7 +111,7 @@ class SqlStore final : public Store {
 
   Result<bool> PruneInbox(Milliseconds retention) override {
     const auto deleted =
-        database_.Change("pruning the inbox", dialect_.prune_inbox, {MillisecondsValue(retention)});
+        runner_.Change("pruning the inbox", dialect_.prune_inbox, {MillisecondsValue(retention)});
     if (!deleted.ok()) return deleted.status();
     return *deleted == kBatchRows;
   }
@@ -124,76 +124,75 @@ class SqlStore final : public Store {
     if (Status valid = CheckStoredName("action", action); !valid.ok()) return valid;
     constexpr std::string_view kWhat = "recording a try";
     const std::string id = RandomUuid();
-    auto seq = database_.Query(
+    auto seq = runner_.Query(
         kWhat,
         Concat({"INSERT INTO #outbox (created_ms, payload_bytes, destination, id, token, operation,"
                 " action, headers, payload) VALUES ({now}, $1, $2, $3, $3, 'open', $4, '', $5)",
                 dialect_.returning_seq}),
         {static_cast<int64_t>(payload.size()), service, id, action, adapters::Bytes{payload}});
-    if (seq.ok() && dialect_.returning_seq.empty())
-      seq = database_.Query(kWhat, dialect_.select_seq);
+    if (seq.ok() && dialect_.returning_seq.empty()) seq = runner_.Query(kWhat, dialect_.select_seq);
     if (!seq.ok()) return seq.status();
     return RowId{.seq = IntegerOf(seq->at(0)[0]), .id = id};
   }
 
   TryStatements StatementsOfTry(const RowId& row, const std::string& gtrid) const override {
     const auto change = [&](std::string_view from, std::string_view to) {
-      return database_.Translate(
+      return runner_.Translate(
           Concat({"UPDATE #outbox SET operation = '", to,
                   "' WHERE seq = $1 AND id = $2 AND operation = '", from, "'"}),
           {row.seq, row.id});
     };
     return {.confirm = change("open", "confirm"),
             .reopen = change("confirm", "open"),
-            .seal = database_.Translate(
+            .seal = runner_.Translate(
                 "INSERT INTO #seals VALUES ($1, $2)" + dialect_.on_conflict("token", {"gtrid"}),
                 {row.id, gtrid})};
   }
 
   Status CancelTries(const std::string& service, Milliseconds age) override {
-    return database_
+    return runner_
         .Change("cancelling tries", dialect_.cancel_tries, {service, MillisecondsValue(age)})
         .status();
   }
 
   // ---- Operators ----
 
-  Result<std::vector<Backlog>> Survey() override { return reader_.Survey(); }
+  Result<std::vector<Backlog>> Survey() override { return queries_.Survey(); }
 
   Result<std::vector<Listed>> List(const std::string& destination, bool blocked,
                                    size_t limit) override {
-    return reader_.List(destination, blocked, limit);
+    return queries_.List(destination, blocked, limit);
   }
 
   Result<std::optional<Listed>> Find(const std::string& destination, int64_t seq) override {
-    return reader_.Find(destination, seq);
+    return queries_.Find(destination, seq);
   }
 
   Result<bool> SetPaused(const std::string& destination, bool paused) override {
     const std::string_view what = paused ? "pausing a destination" : "resuming a destination";
     const auto found =
-        database_.Query(what, "SELECT 1 FROM #destinations WHERE name = $1", {destination});
+        runner_.Query(what, "SELECT 1 FROM #destinations WHERE name = $1", {destination});
     if (!found.ok()) return found.status();
     if (found->empty()) return false;
     const auto changed =
-        database_.Change(what,
-                         paused ? "INSERT INTO #pauses VALUES ($1)" +
-                                      dialect_.on_conflict("destination", {"destination"})
-                                : std::string(kResume),
-                         {destination});
+        runner_.Change(what,
+                       paused ? "INSERT INTO #pauses VALUES ($1)" +
+                                    dialect_.on_conflict("destination", {"destination"})
+                              : std::string(kResume),
+                       {destination});
     if (!changed.ok()) return changed.status();
     return true;
   }
 
   Result<int64_t> Unblock(const std::string& destination) override {
-    return database_.Change(
-        "ending blocks", "UPDATE #blocks SET until_ms = 0 WHERE destination = $1", {destination});
+    return runner_.Change("ending blocks", "UPDATE #blocks SET until_ms = 0 WHERE destination = $1",
+                          {destination});
   }
 
   Result<int64_t> Release(const std::string& gtrid) override {
     // In InnoDB, a DELETE with this condition would wait for the seals of prepared branches.
     auto rows =
-        database_.Query("finding seals", "SELECT token FROM #seals WHERE gtrid = $1", {gtrid});
+        runner_.Query("finding seals", "SELECT token FROM #seals WHERE gtrid = $1", {gtrid});
     if (!rows.ok()) return rows.status();
     std::vector<std::string> tokens;
     for (Values& row : *rows) tokens.push_back(TakeString(row[0]));
@@ -203,9 +202,9 @@ class SqlStore final : public Store {
   Result<bool> Unregister(const std::string& destination) override {
     constexpr std::string_view kWhat = "removing a destination";
     const auto deleted =
-        database_.Change(kWhat, "DELETE FROM #destinations WHERE name = $1", {destination});
+        runner_.Change(kWhat, "DELETE FROM #destinations WHERE name = $1", {destination});
     if (!deleted.ok()) return deleted.status();
-    const auto resumed = database_.Change(kWhat, kResume, {destination});
+    const auto resumed = runner_.Change(kWhat, kResume, {destination});
     if (!resumed.ok()) return resumed.status();
     return *deleted > 0;
   }
@@ -228,7 +227,7 @@ class SqlStore final : public Store {
                   bind(int64_t{block->failures}), ", {now} + ",
                   bind(MillisecondsValue(block->pause)), ", ", bind(adapters::Bytes{reason}), ")"});
     }
-    return database_
+    return runner_
         .Change("blocking keys",
                 "INSERT INTO #blocks VALUES " + rows +
                     dialect_.on_conflict("destination, lane",
@@ -241,12 +240,12 @@ class SqlStore final : public Store {
   Result<bool> PruneBlocks() {
     constexpr std::string_view kWhat = "pruning blocks";
     constexpr size_t kBlocksAtOnce = 20;
-    const auto orphans = database_.Query(
+    const auto orphans = runner_.Query(
         kWhat, Concat({"SELECT destination, lane, id FROM #blocks b WHERE (", kBlockHasRow,
                        ") IS NOT TRUE LIMIT ", std::to_string(kBlocksAtOnce)}));
     if (!orphans.ok()) return orphans.status();
     for (const Values& orphan : *orphans) {
-      const auto deleted = database_.Change(
+      const auto deleted = runner_.Change(
           kWhat, "DELETE FROM #blocks WHERE destination = $1 AND lane = $2 AND id = $3", orphan);
       if (!deleted.ok()) return deleted.status();
     }
@@ -255,12 +254,12 @@ class SqlStore final : public Store {
 
   Result<int64_t> DeleteAndCountSeals(const std::vector<std::string>& tokens) {
     if (tokens.empty()) return int64_t{0};
-    return database_.Change("deleting seals", dialect_.delete_seals, {StringList(tokens)});
+    return runner_.Change("deleting seals", dialect_.delete_seals, {StringList(tokens)});
   }
 
   const Dialect& dialect_;
-  Database database_;
-  Reader reader_{database_};
+  SqlRunner runner_;
+  MessageQueries queries_{runner_};
 };
 
 }  // namespace

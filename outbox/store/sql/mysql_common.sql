@@ -3,6 +3,10 @@
 -- checked, so that no caller's sql_mode can truncate them.
 SET @assent_sql_mode = @@sql_mode, sql_mode = 'NO_ENGINE_SUBSTITUTION';
 
+-- On MySQL, creating an existing procedure waits for every transaction that has called it, and new
+-- callers wait meanwhile. After a timeout, the script can be run again.
+SET @assent_lock_wait_timeout = @@lock_wait_timeout, lock_wait_timeout = 2;
+
 -- The start of a value, for an error message. MySQL allows only 128 characters there.
 CREATE PROCEDURE /*M! IF NOT EXISTS */ /*!80029 IF NOT EXISTS */ assent_excerpt(
   IN bytes LONGBLOB, OUT excerpt VARCHAR(40) CHARACTER SET utf8mb4)

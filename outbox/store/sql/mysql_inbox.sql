@@ -56,4 +56,4 @@ BEGIN
   END IF;
 END;
 
-SET sql_mode = @assent_sql_mode;
+SET sql_mode = @assent_sql_mode, lock_wait_timeout = @assent_lock_wait_timeout;

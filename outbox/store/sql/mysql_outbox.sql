@@ -55,7 +55,7 @@ CREATE TABLE IF NOT EXISTS assent_blocks (
 CREATE PROCEDURE /*M! IF NOT EXISTS */ /*!80029 IF NOT EXISTS */ assent_header_lines(
   IN header_json LONGBLOB, OUT header_lines BLOB)
 BEGIN
-  DECLARE parsed, members, name, content TEXT CHARACTER SET utf8mb4 COLLATE utf8mb4_bin;
+  DECLARE parsed, members, contents, name, content TEXT CHARACTER SET utf8mb4 COLLATE utf8mb4_bin;
   DECLARE problem TEXT CHARACTER SET utf8mb4;
   DECLARE i INT DEFAULT 0;
   IF LENGTH(header_json) > 8192 THEN
@@ -65,14 +65,15 @@ BEGIN
   END IF;
   SET parsed = CONVERT(header_json USING utf8mb4), header_lines = '';
   IF CAST(parsed AS BINARY) = header_json AND JSON_VALID(parsed) THEN
-    SET members = JSON_KEYS(parsed);
+    -- MariaDB can't look up every name by a path, and lists a repeated name only once.
+    SET members = JSON_KEYS(parsed), contents = JSON_EXTRACT(parsed, '$.*');
   END IF;
-  IF members IS NULL THEN
+  IF members IS NULL OR JSON_LENGTH(members) <> JSON_LENGTH(contents) THEN
     CALL assent_excerpt(header_json, problem);
     SET problem = CONCAT('invalid headers ', problem, '; pass a JSON object of strings, or NULL');
   END IF;
   WHILE problem IS NULL AND i < JSON_LENGTH(members) DO
-    SET name = JSON_UNQUOTE(JSON_EXTRACT(members, CONCAT('$[', i, ']'))), i = i + 1;
+    SET name = JSON_UNQUOTE(JSON_EXTRACT(members, CONCAT('$[', i, ']')));
     IF name IS NULL OR LENGTH(name) NOT BETWEEN 1 AND 64 OR name REGEXP '[^A-Za-z0-9-]' THEN
       CALL assent_excerpt(name, problem);
       SET problem = CONCAT('invalid header name ', problem,
@@ -81,7 +82,7 @@ BEGIN
         ('host', 'content-length', 'transfer-encoding', 'connection', 'expect', 'authorization') THEN
       SET problem = CONCAT('the header name "', name, '" is reserved; use another');
     ELSE
-      SET content = JSON_EXTRACT(parsed, CONCAT('$."', name, '"'));
+      SET content = JSON_EXTRACT(contents, CONCAT('$[', i, ']'));
       SET content = IF(LEFT(content, 1) = '"', JSON_UNQUOTE(content), NULL);
       IF content IS NULL OR content REGEXP '[\\x00-\\x1f\\x7f]' THEN
         SET problem = CONCAT('invalid value of header "', LEFT(name, 40),
@@ -89,6 +90,7 @@ BEGIN
       END IF;
       SET header_lines = CONCAT(header_lines, CAST(CONCAT(name, ':', content, '\n') AS BINARY));
     END IF;
+    SET i = i + 1;
   END WHILE;
   IF problem IS NOT NULL THEN
     SET problem = LEFT(CONCAT('assent_publish: ', problem), 128);
@@ -163,4 +165,4 @@ BEGIN
   END IF;
 END;
 
-SET sql_mode = @assent_sql_mode;
+SET sql_mode = @assent_sql_mode, lock_wait_timeout = @assent_lock_wait_timeout;

@@ -16,9 +16,9 @@ namespace assent::outbox {
 
 using Values = std::vector<adapters::Value>;
 
-class Database {
+class SqlRunner {
  public:
-  Database(const Dialect& dialect, std::unique_ptr<adapters::SqlSession> session)
+  SqlRunner(const Dialect& dialect, std::unique_ptr<adapters::SqlSession> session)
       : dialect_(dialect), session_(std::move(session)) {}
 
   const Dialect& dialect() const { return dialect_; }

@@ -1,6 +1,6 @@
 // Other tables are read through scalar subqueries, which no planner turns into a join: each query
 // then walks one index of the outbox in order, and stops at its limit.
-#include "outbox/store/reader.h"
+#include "outbox/store/message_queries.h"
 
 #include <algorithm>
 #include <map>
@@ -103,9 +103,9 @@ std::string OldestRows(size_t limit) {
 
 }  // namespace
 
-Result<std::vector<Message>> Reader::Read(const std::string& destination, size_t limit) {
+Result<std::vector<Message>> MessageQueries::Read(const std::string& destination, size_t limit) {
   const auto inline_bytes_max = static_cast<int64_t>(kReadBytesMax / std::max<size_t>(limit, 1));
-  auto rows = database_.Query(
+  auto rows = runner_.Query(
       "reading the outbox",
       Concat({MessageColumns(), ", o.headers, CASE WHEN o.payload_bytes <= $2 THEN {payload} END",
               kOfDestination,
@@ -127,14 +127,15 @@ Result<std::vector<Message>> Reader::Read(const std::string& destination, size_t
   return messages;
 }
 
-Status Reader::FetchPayloads(const std::string& destination, const std::vector<size_t>& large,
-                             std::vector<Message>& messages) {
+Status MessageQueries::FetchPayloads(const std::string& destination,
+                                     const std::vector<size_t>& large,
+                                     std::vector<Message>& messages) {
   if (large.empty()) return Ok();
   std::vector<RowId> wanted;
   wanted.reserve(large.size());
   for (const size_t position : large) wanted.push_back(messages[position].row);
-  auto rows = database_.Query("reading payloads", database_.dialect().select_payloads,
-                              {destination, RowList(wanted)});
+  auto rows = runner_.Query("reading payloads", runner_.dialect().select_payloads,
+                            {destination, RowList(wanted)});
   if (!rows.ok()) return rows.status();
   std::map<std::string, std::string> payloads;
   for (Values& row : *rows) {
@@ -151,18 +152,18 @@ Status Reader::FetchPayloads(const std::string& destination, const std::vector<s
   return Ok();
 }
 
-Result<std::vector<std::string>> Reader::DestinationNames() {
+Result<std::vector<std::string>> MessageQueries::DestinationNames() {
   constexpr std::string_view kWhat = "listing destinations";
-  auto registered = database_.Query(kWhat, "SELECT name FROM #destinations");
+  auto registered = runner_.Query(kWhat, "SELECT name FROM #destinations");
   if (!registered.ok()) return registered.status();
   std::set<std::string> names;
   for (Values& row : *registered) names.insert(TakeString(row[0]));
   // One index lookup for each name; DISTINCT would read every row.
   for (std::string last;;) {
-    auto next = database_.Query(kWhat,
-                                "SELECT destination FROM #outbox {by_destination}"
-                                " WHERE destination > $1 ORDER BY destination LIMIT 1",
-                                {last});
+    auto next = runner_.Query(kWhat,
+                              "SELECT destination FROM #outbox {by_destination}"
+                              " WHERE destination > $1 ORDER BY destination LIMIT 1",
+                              {last});
     if (!next.ok()) return next.status();
     if (next->empty()) return std::vector<std::string>(names.begin(), names.end());
     last = TakeString(next->front()[0]);
@@ -170,9 +171,9 @@ Result<std::vector<std::string>> Reader::DestinationNames() {
   }
 }
 
-Result<Backlog> Reader::BacklogOf(const std::string& destination) {
+Result<Backlog> MessageQueries::BacklogOf(const std::string& destination) {
   const std::string limit = " LIMIT " + std::to_string(kCountMax);
-  const auto rows = database_.Query(
+  const auto rows = runner_.Query(
       "measuring the backlog",
       Concat({"SELECT (SELECT COUNT(*) FROM #pauses WHERE destination = $1),"
               " (SELECT COUNT(*) FROM (SELECT 1",
@@ -190,7 +191,7 @@ Result<Backlog> Reader::BacklogOf(const std::string& destination) {
                  .blocked_keys = IntegerOf(row[3])};
 }
 
-Result<std::vector<Backlog>> Reader::Survey() {
+Result<std::vector<Backlog>> MessageQueries::Survey() {
   const auto names = DestinationNames();
   if (!names.ok()) return names.status();
   std::vector<Backlog> backlogs;
@@ -202,12 +203,12 @@ Result<std::vector<Backlog>> Reader::Survey() {
   return backlogs;
 }
 
-Result<std::vector<Listed>> Reader::List(const std::string& destination, bool blocked,
-                                         size_t limit) {
+Result<std::vector<Listed>> MessageQueries::List(const std::string& destination, bool blocked,
+                                                 size_t limit) {
   const std::string condition =
       blocked ? Concat({" AND (", ReasonOfRow(), " IS NOT NULL OR ", kSealOfRow, " IS NOT NULL)"})
               : "";
-  auto rows = database_.Query(
+  auto rows = runner_.Query(
       "listing messages",
       Concat({ListedColumns("NULL, NULL"), kOfDestination, condition, OldestRows(limit)}),
       {destination});
@@ -217,8 +218,8 @@ Result<std::vector<Listed>> Reader::List(const std::string& destination, bool bl
   return listed;
 }
 
-Result<std::optional<Listed>> Reader::Find(const std::string& destination, int64_t seq) {
-  auto rows = database_.Query(
+Result<std::optional<Listed>> MessageQueries::Find(const std::string& destination, int64_t seq) {
+  auto rows = runner_.Query(
       "reading a message",
       Concat({ListedColumns("o.headers, o.payload"), kOfDestination, " AND o.seq = $2"}),
       {destination, seq});

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "outbox/store/database.h"
+#include "outbox/store/sql_runner.h"
 #include "outbox/store/store.h"
 
 namespace assent::outbox {
@@ -14,9 +14,9 @@ namespace assent::outbox {
 inline constexpr std::string_view kBlockHasRow =
     "(SELECT r.id FROM #outbox r WHERE r.destination = b.destination AND r.seq = b.seq) = b.id";
 
-class Reader {
+class MessageQueries {
  public:
-  explicit Reader(Database& database) : database_(database) {}
+  explicit MessageQueries(SqlRunner& runner) : runner_(runner) {}
 
   Result<std::vector<Message>> Read(const std::string& destination, size_t limit);
   Result<std::vector<Backlog>> Survey();
@@ -30,7 +30,7 @@ class Reader {
   Result<std::vector<std::string>> DestinationNames();
   Result<Backlog> BacklogOf(const std::string& destination);
 
-  Database& database_;
+  SqlRunner& runner_;
 };
 
 }  // namespace assent::outbox

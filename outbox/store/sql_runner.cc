@@ -1,4 +1,4 @@
-#include "outbox/store/database.h"
+#include "outbox/store/sql_runner.h"
 
 #include <algorithm>
 #include <charconv>
@@ -38,8 +38,8 @@ std::string JsonString(std::string_view text) {
 
 }  // namespace
 
-void Database::Expand(std::string_view sql, const Values& parameters,
-                      adapters::Statement& into) const {
+void SqlRunner::Expand(std::string_view sql, const Values& parameters,
+                       adapters::Statement& into) const {
   for (size_t at = 0; at < sql.size(); ++at) {
     if (sql[at] == '#') {
       into.sql += dialect_.table_prefix;
@@ -66,15 +66,15 @@ void Database::Expand(std::string_view sql, const Values& parameters,
   }
 }
 
-adapters::Statement Database::Translate(std::string_view sql, const Values& parameters) const {
+adapters::Statement SqlRunner::Translate(std::string_view sql, const Values& parameters) const {
   adapters::Statement statement;
   if (dialect_.numbers_parameters) statement.parameters = parameters;
   Expand(sql, parameters, statement);
   return statement;
 }
 
-Result<adapters::ResultSet> Database::Run(std::string_view what, std::string_view sql,
-                                          const Values& parameters) {
+Result<adapters::ResultSet> SqlRunner::Run(std::string_view what, std::string_view sql,
+                                           const Values& parameters) {
   if (!set_up_ && !dialect_.set_up.empty()) {
     const auto answer = session_->Run(std::string(dialect_.set_up), {});
     if (const auto* error = std::get_if<adapters::WorkError>(&answer)) {
@@ -90,15 +90,15 @@ Result<adapters::ResultSet> Database::Run(std::string_view what, std::string_vie
   return std::get<adapters::ResultSet>(std::move(answer));
 }
 
-Result<std::vector<Values>> Database::Query(std::string_view what, std::string_view sql,
-                                            const Values& parameters) {
+Result<std::vector<Values>> SqlRunner::Query(std::string_view what, std::string_view sql,
+                                             const Values& parameters) {
   auto result = Run(what, sql, parameters);
   if (!result.ok()) return result.status();
   return std::move(result->rows);
 }
 
-Result<int64_t> Database::Change(std::string_view what, std::string_view sql,
-                                 const Values& parameters) {
+Result<int64_t> SqlRunner::Change(std::string_view what, std::string_view sql,
+                                  const Values& parameters) {
   const auto result = Run(what, sql, parameters);
   if (!result.ok()) return result.status();
   return static_cast<int64_t>(result->rows_affected);
