@@ -180,8 +180,9 @@ int InstallSchema(OutboxArguments arguments, bool print, Connection& connection,
       !status.ok()) {
     return FailOutbox(status, io);
   }
-  if (arguments.kind == "mysql" && arguments.parts.outbox) {
-    io.err << "assentctl: warning: on MySQL, every user whose connections take part in distributed "
+  const adapters::Kind* kind = adapters::FindKind(arguments.kind);
+  if (kind != nullptr && kind->seal_needs_grant && arguments.parts.outbox) {
+    io.err << "assentctl: warning: every user whose connections take part in distributed "
               "transactions now needs EXECUTE on the procedure assent_seal\n";
   }
   const SchemaParts& parts = arguments.parts;

@@ -122,7 +122,8 @@ constexpr std::array<Kind, 3> kKinds{{
      .needs_local_name = true,
      .promote = PromoteOnXa,
      .seal_sql = XaSealSql,
-     .add_seal = SealOnMysql},
+     .add_seal = SealOnMysql,
+     .seal_needs_grant = true},
 }};
 
 template <typename Matches>

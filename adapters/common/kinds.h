@@ -151,6 +151,8 @@ struct Kind {
   // complete statements.
   std::string (*seal_sql)(const Gtrid& gtrid, const std::string& database) = nullptr;
   void (*add_seal)(const std::string& sql, BranchStatements* to) = nullptr;
+  // Even a user that never publishes needs a privilege for that statement.
+  bool seal_needs_grant = false;
 };
 
 // Identifies a run of a PostgreSQL server. A crash of one backend keeps the start time, but resets

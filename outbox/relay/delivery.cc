@@ -84,7 +84,7 @@ Result<std::vector<Message>> Delivery::ReadIfClaimed(Store& store, const ReadRow
   if (registration().service && TakeTurn(&cancel_at_, kCancelInterval)) {
     if (Status status = store.CancelTries(name, kUnlockedTryAge); !status.ok()) return status;
   }
-  return store.Read(name, action.limit);
+  return store.Read(name, action.limit, action.retries);
 }
 
 RelayEvent Delivery::Perform(const SendWave& action) {

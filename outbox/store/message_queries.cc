@@ -103,7 +103,8 @@ std::string OldestRows(size_t limit) {
 
 }  // namespace
 
-Result<std::vector<Message>> MessageQueries::Read(const std::string& destination, size_t limit) {
+Result<std::vector<Message>> MessageQueries::Read(const std::string& destination, size_t limit,
+                                                  bool retries) {
   const auto inline_bytes_max = static_cast<int64_t>(kReadBytesMax / std::max<size_t>(limit, 1));
   auto rows = runner_.Query(
       "reading the outbox",
@@ -111,7 +112,8 @@ Result<std::vector<Message>> MessageQueries::Read(const std::string& destination
               kOfDestination,
               " AND (SELECT COUNT(*) FROM #pauses WHERE destination = $1) = 0"
               " AND o.operation <> 'open' AND COALESCE(",
-              OfBlock("until_ms", kBlockHasRow), ", 0) <= {now}", OldestRows(limit)}),
+              OfBlock("until_ms", kBlockHasRow), retries ? ", 0) <= {now}" : ", -1) < 0",
+              OldestRows(limit)}),
       {destination, inline_bytes_max});
   if (!rows.ok()) return rows.status();
   std::vector<Message> messages;

@@ -18,7 +18,7 @@ class MessageQueries {
  public:
   explicit MessageQueries(SqlRunner& runner) : runner_(runner) {}
 
-  Result<std::vector<Message>> Read(const std::string& destination, size_t limit);
+  Result<std::vector<Message>> Read(const std::string& destination, size_t limit, bool retries);
   Result<std::vector<Backlog>> Survey();
   Result<std::vector<Listed>> List(const std::string& destination, bool blocked, size_t limit);
   Result<std::optional<Listed>> Find(const std::string& destination, int64_t seq);

@@ -62,8 +62,9 @@ class SqlStore final : public Store {
     return true;
   }
 
-  Result<std::vector<Message>> Read(const std::string& destination, size_t limit) override {
-    return queries_.Read(destination, limit);
+  Result<std::vector<Message>> Read(const std::string& destination, size_t limit,
+                                    bool retries) override {
+    return queries_.Read(destination, limit, retries);
   }
 
   Status Delete(const std::string& destination, const std::vector<RowId>& rows) override {

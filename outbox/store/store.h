@@ -68,8 +68,13 @@ class Store {
   virtual Result<bool> Claim(const std::string& name) = 0;
   // The oldest rows in the order of their numbers, as of one instant, without open tries and
   // blocked lanes. Empty while the destination is paused. The result is a prefix of the first
-  // `limit` rows, whose payloads total a few MiB at most.
-  virtual Result<std::vector<Message>> Read(const std::string& destination, size_t limit) = 0;
+  // `limit` rows, whose payloads total a few MiB at most. Without `retries`, a block that has
+  // expired still excludes its lane.
+  virtual Result<std::vector<Message>> Read(const std::string& destination, size_t limit,
+                                            bool retries) = 0;
+  Result<std::vector<Message>> Read(const std::string& destination, size_t limit) {
+    return Read(destination, limit, /*retries=*/true);
+  }
   // Deletes delivered rows, and the blocks that they have caused.
   virtual Status Delete(const std::string& destination, const std::vector<RowId>& rows) = 0;
   // Replaces any earlier block of the same lane.

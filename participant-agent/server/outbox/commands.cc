@@ -130,6 +130,9 @@ Result<v1::OutboxReply> ManageOutbox(outbox::Store& store, const v1::ManageOutbo
 }
 
 Status Install(const outbox::Database& database, bool inbox) {
+  // Installing again could wait for every transaction that uses the routines.
+  const Result<adapters::ProbeReport> report = database.manager.Probe();
+  if (!report.ok() || (inbox ? report->has_inbox : report->has_outbox)) return report.status();
   auto session = database.manager.OpenSqlSession();
   if (!session.ok()) return session.status();
   const outbox::Part part = inbox ? outbox::Part::kInbox : outbox::Part::kOutbox;

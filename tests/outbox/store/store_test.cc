@@ -73,6 +73,7 @@ TEST_P(Outbox, ABlockHidesItsLaneUntilItExpires) {
   std::vector<int> failures;
   for (const Message& message : Read()) failures.push_back(message.failures);
   EXPECT_THAT(failures, ElementsAre(3, 3, 3, 0, 0));
+  EXPECT_EQ(Must(store_->Read("events", 10, /*retries=*/false)).size(), 2u);
 
   Must(store_->Delete("events", {messages[2].row}));
   EXPECT_EQ(app_->Run("SELECT COUNT(*) FROM #blocks"), "2");
