@@ -128,9 +128,17 @@ void KafkaProducer::OnReport(rd_kafka_t*, const rd_kafka_message_t* record, void
 }
 
 void KafkaProducer::OnError(rd_kafka_t*, int error, const char* reason, void* self) {
-  std::string& kept = static_cast<KafkaProducer*>(self)->connection_error_;
+  auto& producer = *static_cast<KafkaProducer*>(self);
+  std::string& kept = producer.connection_error_;
   // "All brokers are down" follows the error that says why.
   if (error != RD_KAFKA_RESP_ERR__ALL_BROKERS_DOWN || kept.empty()) kept = Visible(reason);
+  // Older versions send a malformed nonce, which Kafka 4 reports as invalid credentials.
+  constexpr int kScramFixVersion = 0x02060100;
+  if (error == RD_KAFKA_RESP_ERR__AUTHENTICATION && producer.scram_ &&
+      rd_kafka_version() < kScramFixVersion) {
+    kept += std::string("; SCRAM with Kafka 4 needs librdkafka 2.6.1 or later, and this is ") +
+            rd_kafka_version_str();
+  }
 }
 
 void KafkaProducer::OnLog(const rd_kafka_t* handle, int level, const char* facility,

@@ -36,7 +36,10 @@ class KafkaProducer {
 
  private:
   KafkaProducer(const DestinationSettings& settings, KafkaLog& log)
-      : topic_(settings.topic), timeout_(settings.timeout), log_(log) {}
+      : topic_(settings.topic),
+        timeout_(settings.timeout),
+        scram_(settings.sasl_mechanism.starts_with("SCRAM")),
+        log_(log) {}
 
   rd_kafka_resp_err_t Enqueue(const Message& message, rd_kafka_resp_err_t* report);
   static void OnReport(rd_kafka_t*, const rd_kafka_message_t* record, void* self);
@@ -45,6 +48,7 @@ class KafkaProducer {
 
   const std::string topic_;
   const Milliseconds timeout_;
+  const bool scram_;
   KafkaLog& log_;
   rd_kafka_t* handle_ = nullptr;
   std::vector<rd_kafka_resp_err_t> reports_;  // Each queued record points to its element.

@@ -26,9 +26,11 @@ class SettingsCheck {
       return {"kind is " + Quote(settings_.kind) + "; use webhook, kafka or rabbitmq"};
     }
     CheckUnused();
-    if (settings_.timeout < Milliseconds(100) || settings_.timeout > std::chrono::minutes(5)) {
-      Add("the timeout is " + std::to_string(settings_.timeout.count()) +
-          " ms; use 100 to 300000 ms");
+    // A new Kafka producer can take a second to obtain its id.
+    const Milliseconds timeout_min(settings_.kind == "kafka" ? 2000 : 100);
+    if (settings_.timeout < timeout_min || settings_.timeout > std::chrono::minutes(5)) {
+      Add("the timeout is " + std::to_string(settings_.timeout.count()) + " ms; use " +
+          std::to_string(timeout_min.count()) + " to 300000 ms");
     }
     return std::move(problems_);
   }
