@@ -215,10 +215,13 @@ def _kafka_string(text: str) -> bytes:
 
 
 class Kafka(Broker):
-    """One KRaft node. With `sasl`, `address` needs USER and PASSWORD, by PLAIN or SCRAM."""
+    """One KRaft node. With `sasl`, `address` needs USER and PASSWORD, by PLAIN or SCRAM.
 
-    def __init__(self, tls: Optional[Tls] = None, sasl: bool = False) -> None:
-        super().__init__("kafka", tls)
+    `major` is 4 or 3. Kafka 4 refuses the SCRAM of librdkafka before 2.6.1.
+    """
+
+    def __init__(self, tls: Optional[Tls] = None, sasl: bool = False, major: int = 4) -> None:
+        super().__init__({3: "kafka-3", 4: "kafka"}[major], tls)
         self._sasl = sasl
         self._admin_port = self._reserve_port()
         self._partitions: Dict[str, int] = {}
