@@ -194,6 +194,23 @@ groups:
           summary: "No backup of cluster '{{ $labels.cluster }}' is recorded."
           runbook_url: docs/operations/runbook.md#maintenance-is-overdue
 
+      # An agent that can't read the outbox, such as one beside a standby, keeps its last values.
+      - alert: AssentOutboxDelayed
+        expr: max by (cluster, resource, destination) (assent_outbox_oldest_age_seconds and assent_outbox_up == 1) > 60
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "A message of {{ $labels.resource }} for {{ $labels.destination }} has waited for {{ $value | humanizeDuration }}."
+          runbook_url: docs/operations/runbook.md#messages-are-not-delivered
+
+      - alert: AssentOutboxDown
+        expr: max by (cluster, resource, destination) (assent_outbox_up) == 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "No agent of {{ $labels.resource }} can read the messages for {{ $labels.destination }}."
+          runbook_url: docs/operations/runbook.md#messages-are-not-delivered
+
       - alert: AssentCommitSlow
         expr: histogram_quantile(0.99, sum by (cluster, le) (rate(assent_commit_seconds_bucket[5m]))) > 1
         for: 10m

@@ -43,6 +43,8 @@ tests:
       - {series: 'assent_agent_sessions_max{cluster="a", instance="4", resource="pg"}', values: '64x120'}
       - {series: 'assent_agent_listed_branches{cluster="a", instance="4", resource="pg"}', values: '12x120'}
       - {series: 'assent_agent_prepared_max{cluster="a", instance="4", resource="pg"}', values: '200x120'}
+      - {series: 'assent_outbox_up{cluster="a", instance="4", resource="pg", destination="events"}', values: '1x120'}
+      - {series: 'assent_outbox_oldest_age_seconds{cluster="a", instance="4", resource="pg", destination="events"}', values: '0 0.04 90 0x117'}
       - {series: 'process_open_fds{job="assentd", cluster="a", instance="1"}', values: '80x120'}
       - {series: 'process_max_fds{job="assentd", cluster="a", instance="1"}', values: '1024x120'}
     promql_expr_test:
@@ -355,3 +357,29 @@ tests:
       - {eval_time: 9m, expr: 'count(ALERTS{alertname="AssentAccessDenied"})', exp_samples: []}
       - {eval_time: 11m, expr: 'count(ALERTS{alertname="AssentAccessDenied", alertstate="firing"})', exp_samples: [{value: 1}]}
       - {eval_time: 16m, expr: 'count(ALERTS{alertname="AssentAccessDenied"})', exp_samples: []}
+
+  - name: one of two destinations accepts no message from minute 10 to minute 30
+    interval: 30s
+    input_series:
+      - {series: 'assent_outbox_up{cluster="a", instance="4", resource="pg", destination="events"}', values: '1x80'}
+      - {series: 'assent_outbox_oldest_age_seconds{cluster="a", instance="4", resource="pg", destination="events"}', values: '0x19 0+30x39 0x20'}
+      - {series: 'assent_outbox_up{cluster="a", instance="4", resource="pg", destination="mail"}', values: '1x80'}
+      - {series: 'assent_outbox_oldest_age_seconds{cluster="a", instance="4", resource="pg", destination="mail"}', values: '0x80'}
+    promql_expr_test:
+      - {eval_time: 15m, expr: 'count(ALERTS{alertname="AssentOutboxDelayed", alertstate="firing"})', exp_samples: []}
+      - {eval_time: 17m, expr: 'count(ALERTS{alertname="AssentOutboxDelayed", alertstate="firing"})', exp_samples: [{value: 1}]}
+      - {eval_time: 17m, expr: 'count(ALERTS{alertname="AssentOutboxDelayed", alertstate="firing", destination="events"})', exp_samples: [{value: 1}]}
+      - {eval_time: 31m, expr: 'count(ALERTS{alertname="AssentOutboxDelayed"})', exp_samples: []}
+
+  - name: a second agent keeps an old age, and from minute 10 to minute 20 no agent reads the outbox
+    interval: 30s
+    input_series:
+      - {series: 'assent_outbox_up{cluster="a", instance="4", resource="pg", destination="events"}', values: '1x19 0x19 1x20'}
+      - {series: 'assent_outbox_oldest_age_seconds{cluster="a", instance="4", resource="pg", destination="events"}', values: '0x60'}
+      - {series: 'assent_outbox_up{cluster="a", instance="5", resource="pg", destination="events"}', values: '0x60'}
+      - {series: 'assent_outbox_oldest_age_seconds{cluster="a", instance="5", resource="pg", destination="events"}', values: '500x60'}
+    promql_expr_test:
+      - {eval_time: 9m, expr: 'count(ALERTS{alertname=~"AssentOutbox.*"})', exp_samples: []}
+      - {eval_time: 14m, expr: 'count(ALERTS{alertname="AssentOutboxDown", alertstate="firing"})', exp_samples: []}
+      - {eval_time: 16m, expr: 'count(ALERTS{alertname="AssentOutboxDown", alertstate="firing"})', exp_samples: [{value: 1}]}
+      - {eval_time: 21m, expr: 'count(ALERTS{alertname="AssentOutboxDown"})', exp_samples: []}

@@ -28,7 +28,8 @@ std::map<std::string, std::set<std::string>> DocumentedSamples() {
   std::map<std::string, std::set<std::string>> samples;
   for (const char* program : {"assentd", "assent-agent"}) {
     for (const auto& metric : test_support::DocumentedMetrics(
-             program, {", in a group", ", on etcd", ", with certificates"})) {
+             program,
+             {", in a group", ", on etcd", ", with certificates", ", with destinations"})) {
       std::set<std::string> labels = metric.labels;
       if (metric.type != "histogram") {
         samples[metric.name].merge(labels);
