@@ -1,6 +1,7 @@
 """Places orders in examples/shop under faults, stops Assent, and audits both databases. The seed
 fixes the orders and their faults, but not the interleaving. `./tests/run shop` does the set-up."""
 import argparse
+import base64
 import os
 import subprocess
 import sys
@@ -14,30 +15,35 @@ from cluster import HANG_TIMEOUT, Cluster, shared, wait_until
 from shop_books import Books, fill, settled
 from shop_customers import Customers
 from shop_outage import check_outage, stop_assent
-from shop_plan import HTTP_FAULTS, KILLS, ORDERS_MIN, Plan
+from shop_plan import HTTP_FAULTS, KILLS, ORDERS_MIN, RECEIVER_FAULTS, Plan
 from shop_proxy import Proxy
 from shop_service import Service
 
 CLIENTS = 8
 OUTCOMES = {201: "confirmed", 409: "out_of_stock", 402: "rolled_back_after_stock"}
-REQUIRED = (*OUTCOMES.values(), *HTTP_FAULTS, *KILLS, "stock_replays", "retries_no_response")
+REQUIRED = (*OUTCOMES.values(), *HTTP_FAULTS, *RECEIVER_FAULTS, *KILLS, "stock_replays",
+            "retries_no_response")
 
 
 def start_services(stack: ExitStack, cluster: Cluster, proxy: Proxy, example: Path,
                    logs: Path) -> None:
+    secret = "whsec_" + base64.b64encode(os.urandom(32)).decode()
+    proxy.agent.add_destinations(example / "destinations.toml", proxy.server_port, secret)
     environment = {
         **cluster.environment(), "PATH": os.environ["PATH"], "PORT": "0",
         "PYTHONPATH": str(example), "DJANGO_SETTINGS_MODULE": "orders.settings",
         "HOME": str(example),  # For Gunicorn's control socket.
         "ORDERS_RESOURCE": "bank_pg", "ORDERS_URL": cluster.postgresql,
-        "STOCK_RESOURCE": "bank_my",
+        "STOCK_RESOURCE": "bank_my", "WEBHOOK_SECRET": secret,
         "STOCK_URL": "mysql://{user}@{host}:{port}/{database}".format(**cluster.mariadb),
         "STOCK_SERVICE": f"http://127.0.0.1:{proxy.server_port}"}
     subprocess.run([sys.executable, "-m", "django", "migrate", "--run-syncdb", "--verbosity", "0"],
                    env=environment, check=True)
+    django = [sys.executable, "-m", "gunicorn", "--bind", "127.0.0.1:0",
+              "django.core.wsgi:get_wsgi_application()"]
     commands = {
-        "orders": [sys.executable, "-m", "gunicorn", "--bind", "127.0.0.1:0", "--threads", "16",
-                   "django.core.wsgi:get_wsgi_application()"],
+        "orders": [*django, "--threads", "16"],
+        "receivers": [*django, "--threads", "4"],
         "stock": ["node", "--require", str(Path(__file__).resolve().with_name("between-writes.js")),
                   str(example / "stock/server.js")]}
     for name, command in commands.items():
@@ -95,7 +101,10 @@ def main() -> int:
     for problem in problems:
         print("error:", problem)
     print(f"shop: {'FAILED' if problems else 'ok'} seed={options.seed} orders={options.orders}",
-          f"stored={len(books.orders)}", *(f"{name}={number}" for name, number in counts.items()),
+          f"stored={len(books.orders)} shipments={len(books.shipments)}",
+          *(f"payments_{state}={number}" for state, number in Counter(
+              state for rows in books.payments.values() for state, _ in rows).items()),
+          *(f"{name}={number}" for name, number in counts.items()),
           f"slowest_order_in_outage={slowest:.1f}s")
     return 1 if problems else 0
 

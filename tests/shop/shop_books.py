@@ -1,6 +1,7 @@
 """Fills both databases, and audits them against the plan and the clients' answers."""
 from collections import defaultdict
 from contextlib import closing
+from itertools import dropwhile
 from typing import Any, Iterator
 
 from cluster import Cluster
@@ -19,9 +20,9 @@ def fill(cluster: Cluster, plan: Plan) -> None:
         stock.commit()
 
 
-def _query(connection: Any, sql: str) -> list[Any]:
+def _query(connection: Any, sql: str, *parameters: str) -> list[Any]:
     with closing(connection), connection.cursor() as cursor:
-        cursor.execute(sql)
+        cursor.execute(sql, parameters)
         return list(cursor.fetchall())
 
 
@@ -32,13 +33,22 @@ def _by_key(rows: list[Any]) -> dict[str, list[Any]]:
     return dict(grouped)
 
 
+def is_visible(cluster: Cluster, order: Order) -> bool:
+    """Whether both databases show the order."""
+    return bool(_query(cluster.connect_mariadb(),
+                       "SELECT 1 FROM reservations WHERE order_key = %s", order.key) and
+                _query(cluster.connect_postgresql(),
+                       "SELECT 1 FROM orders_order WHERE key = %s", order.key))
+
+
 def settled(cluster: Cluster, plan: Plan) -> bool:
-    """Whether no transaction is open or prepared in either database."""
+    """Whether no transaction is open or prepared in either database, and the outbox is empty."""
     writers = _query(cluster.connect_postgresql(),
                      "SELECT 1 FROM pg_stat_activity WHERE backend_xid IS NOT NULL")
     unlocked = _query(cluster.connect_mariadb(), "SELECT sku FROM products FOR UPDATE SKIP LOCKED")
     return (not writers and {sku for sku, in unlocked} >= plan.stock.keys() and
-            cluster.nothing_is_prepared())
+            cluster.nothing_is_prepared() and
+            not _query(cluster.connect_postgresql(), "SELECT 1 FROM assent_messages.outbox"))
 
 
 class Books:
@@ -51,6 +61,10 @@ class Books:
                                                    "sku, quantity, total FROM orders_order"))
         self._reservations = _by_key(
             _query(mariadb(), "SELECT order_key, id, sku, quantity FROM reservations"))
+        self.payments = _by_key(
+            _query(postgresql(), "SELECT order_key, state, amount FROM orders_payment"))
+        self.shipments = _by_key(
+            _query(postgresql(), "SELECT order_key, reservation FROM orders_shipment"))
 
     def problems(self) -> Iterator[str]:
         plan = self._plan
@@ -60,11 +74,13 @@ class Books:
             if not (self._is_whole(order) if stored else self._is_absent(order)):
                 yield (f"order {order.key}: answers {order.answers}, rows "
                        f"{self.orders.get(order.key)}, reservations "
-                       f"{self._reservations.get(order.key)}")
+                       f"{self._reservations.get(order.key)}, payments "
+                       f"{self.payments.get(order.key)}, shipments {self.shipments.get(order.key)}")
             if stored:
                 balances[order.customer] -= plan.total(order)
                 stock[order.sku] -= order.quantity
-        for key in {*self.orders, *self._reservations} - {order.key for order in plan.orders}:
+        keys = {*self.orders, *self._reservations, *self.payments, *self.shipments}
+        for key in keys - {order.key for order in plan.orders}:
             yield f"order {key} was never placed"
         for expected, found in ((balances, self._balances), (stock, self._stock)):
             for name, amount in expected.items():
@@ -78,11 +94,25 @@ class Books:
         return (order.fault != "disconnect_in_body" and
                 rows == [(order_id, reservation, order.customer, *goods, total)] and
                 self._reservations.get(order.key) == [(reservation, *goods)] and
-                all(one == Answer(201, {"id": order_id, "total": total}) for one in order.answers))
+                self._charges(order) == [("paid", total)] and
+                self.shipments.get(order.key) == [(reservation,)] and
+                all(one == Answer(201, {"id": order_id, "total": total}) for one in
+                    dropwhile(lambda one: self._is_just_refusal(order, one), order.answers)) and
+                all(one.status == 201 for one in order.answers[-1:]))
 
     def _is_absent(self, order: Order) -> bool:
-        # Stock and balances only fall, so the reason for a correct refusal still holds.
-        justified = {409: self._stock[order.sku] < order.quantity,
-                     402: self._balances[order.customer] < self._plan.total(order)}
-        return (order.key not in self._reservations and
-                all(justified.get(answer.status) for answer in order.answers))
+        return (order.key not in self._reservations and order.key not in self.shipments and
+                not self._charges(order) and
+                all(self._is_just_refusal(order, answer) for answer in order.answers))
+
+    def _charges(self, order: Order) -> list[Any]:
+        return [row for row in self.payments.get(order.key, []) if row[0] != "cancelled"]
+
+    def _is_just_refusal(self, order: Order, answer: Answer) -> bool:
+        """Stock only falls. A balance rises only by cancelled payments."""
+        if answer.status != 402:
+            return answer.status == 409 and self._stock[order.sku] < order.quantity
+        returned = sum(amount for other in self._plan.orders if other.customer == order.customer
+                       for state, amount in self.payments.get(other.key, [])
+                       if state == "cancelled")
+        return bool(self._balances[order.customer] - returned < self._plan.total(order))

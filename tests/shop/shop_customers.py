@@ -25,7 +25,8 @@ class Customers:
         if order.fault in KILLS:
             with self._killing:
                 self._complete(order)
-                if not order.claim(order.fault):  # The proxy has started the kill.
+                # An event follows the answer. Otherwise the proxy has started the kill, if any.
+                if order.fault.endswith("after_message") or not order.claim(order.fault):
                     assert order.injected.wait(_ORDER_TIMEOUT), f"{order.key}: no restart"
             return
         if order.fault == "order_response_lost":

@@ -4,41 +4,25 @@ import os
 import signal
 import time
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import closing, suppress
-from pathlib import Path
-from typing import Iterator, Optional
+from contextlib import closing
+from typing import Optional
 from urllib.parse import urlencode
 
 from cluster import Cluster, wait_until
+from shop_agent import running_agents
 from shop_plan import Answer, Order, Plan
 from shop_service import Service
 
 _ORDERS = 48  # At once: three times the order service's threads.
 
 
-def _descendants(pid: int) -> Iterator[int]:
-    for children in Path(f"/proc/{pid}/task").glob("*/children"):
-        with suppress(FileNotFoundError, ProcessLookupError):
-            for child in map(int, children.read_text("ascii").split()):
-                yield child
-                yield from _descendants(child)
-
-
-def _agents() -> Iterator[int]:
-    """The running agents that this process has started."""
-    for pid in _descendants(os.getpid()):
-        with suppress(FileNotFoundError, ProcessLookupError):
-            if Path(f"/proc/{pid}/exe").readlink().name == "assent-agent":
-                yield pid
-
-
 def stop_assent(cluster: Cluster) -> None:
-    agents = list(_agents())
+    agents = list(running_agents())
     assert len(agents) == len(cluster.agents.split(",")), f"found the agents {agents}"
     assert cluster.kill_coordinators(), "found no coordinator"
     for pid in agents:
         os.kill(pid, signal.SIGKILL)
-    wait_until("the agents have exited", lambda: not list(_agents()))
+    wait_until("the agents have exited", lambda: not list(running_agents()))
 
 
 def _request(service: Service, path: str, body: Optional[str] = None,

@@ -1,5 +1,7 @@
-"""An HTTP proxy between the two services. It injects an order's fault when the order gets there."""
+"""An HTTP proxy in front of the stock service and the receivers. It injects an order's fault when
+the order gets there."""
 import json
+import socket
 import traceback
 from contextlib import closing, suppress
 from http.client import HTTPException
@@ -7,6 +9,8 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from typing import Any
 
 from cluster import HANG_TIMEOUT, Cluster
+from shop_agent import OrdersAgent
+from shop_books import is_visible
 from shop_plan import KILLS, Order, Plan
 from shop_service import Service
 
@@ -18,6 +22,8 @@ class Proxy(ThreadingHTTPServer):
     def __init__(self, plan: Plan, cluster: Cluster) -> None:
         super().__init__(("127.0.0.1", 0), _Handler)
         self.cluster = cluster
+        self.agent = OrdersAgent(cluster)
+        self.delayed_tries: set[str] = set()
         self.orders = {order.key: order for order in plan.orders}
         self.services: dict[str, Service] = {}
         self.reservations: list[int] = []  # A replayed response repeats its id.
@@ -35,6 +41,8 @@ class Proxy(ThreadingHTTPServer):
         victim = order.fault.split("_")[1]
         if victim == "leader":
             self.cluster.restart(self.cluster.kill_leader())
+        elif victim == "agent":
+            self.agent.kill_and_restart()
         else:
             self.services[victim].kill_and_restart()
         order.injected.set()
@@ -48,8 +56,11 @@ class _Handler(BaseHTTPRequestHandler):
         body = self.rfile.read(length)
         if not body or len(body) < length:  # The sender was killed.
             return
-        order = self.server.orders[json.loads(body)["orderKey"]]
-        if self.path == "/between-writes":
+        call = json.loads(body)
+        order = self.server.orders[call.get("data", call)["orderKey"]]
+        if "webhook-id" in self.headers:
+            self._deliver(order, call.get("operation", "message"), call.get("id", ""), body)
+        elif self.path == "/between-writes":
             if order.claim("between_writes"):
                 self.server.interrupt(order)
             self._respond(200, b"")
@@ -82,6 +93,33 @@ class _Handler(BaseHTTPRequestHandler):
             if order.claim("after_stock", "order_timeout"):
                 self.server.interrupt(order)
             self._respond(response.status, content)
+
+    def _deliver(self, order: Order, operation: str, try_id: str, body: bytes) -> None:
+        """Forwards a request of the agent."""
+        if operation in ("message", "confirm"):
+            assert is_visible(self.server.cluster, order), f"{order.key}: early {operation}"
+        delayed = operation == "try" and order.claim("try_after_cancel")
+        if delayed:
+            self.server.delayed_tries.add(try_id)
+            self.connection.shutdown(socket.SHUT_RDWR)
+            assert order.cancelled.wait(5 * HANG_TIMEOUT), f"{order.key}: no cancel"
+        with closing(self.server.services["receivers"].connect()) as receivers:
+            receivers.request("POST", self.path, body, dict(self.headers))
+            response = receivers.getresponse()
+            status, content = response.status, response.read()
+        if delayed:
+            assert status == 409, f"{order.key}: a try after its cancel got {status}"
+            order.injected.set()
+            return
+        if status == 200:
+            if operation == "cancel" and try_id in self.server.delayed_tries:
+                order.cancelled.set()
+            if order.claim(f"{operation}_response_lost"):
+                order.injected.set()
+                return
+            if order.claim(f"after_{operation}"):
+                self.server.interrupt(order)
+        self._respond(status, content)
 
     def _respond_and_kill(self, order: Order, content: bytes) -> None:
         """Kills as soon as PostgreSQL has a prepared branch, or this order has been answered."""

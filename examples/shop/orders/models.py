@@ -15,3 +15,15 @@ class Order(models.Model):  # type: ignore[misc]
     # From the stock service. Every committed order has both.
     reservation = models.BigIntegerField(null=True)
     total = models.PositiveBigIntegerField(null=True)
+
+
+class Payment(models.Model):  # type: ignore[misc]
+    id = models.UUIDField(primary_key=True)  # That of its try.
+    order_key = models.SlugField(max_length=64)
+    amount = models.PositiveBigIntegerField()
+    state = models.CharField(max_length=16, default="reserved")  # Later paid or cancelled.
+
+
+class Shipment(models.Model):  # type: ignore[misc]
+    order_key = models.SlugField(max_length=64)
+    reservation = models.BigIntegerField()

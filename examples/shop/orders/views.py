@@ -1,15 +1,17 @@
 """Each request is one transaction. Only a new order involves the stock service, and therefore
 Assent's servers."""
+import json
 from typing import Any
 
+import assent
 from django import forms
-from django.db.models import F
+from django.db import connection
 from django.http import HttpRequest, JsonResponse
 from django.shortcuts import get_object_or_404
 from django.urls import path
 from django.views.decorators.http import require_GET, require_POST
 
-from . import stock
+from . import receivers, stock
 from .errors import Refusal
 from .models import Customer, Order
 
@@ -55,22 +57,38 @@ def create_order(request: HttpRequest) -> JsonResponse:
     # The unique index makes a duplicate wait until the first request has committed or rolled back.
     order, created = Order.objects.get_or_create(key=fields["key"], defaults=fields)
     if created:
-        reserve_and_charge(order)
+        order.reservation, order.total = stock.reserve(order.key, order.sku, order.quantity)
+        order.save()
+        reserve_payment(order)
+        publish_event(order)
     elif any(getattr(order, name) != value for name, value in fields.items()):
         raise Refusal(422, "the key belongs to a different order: send a new key")
     return JsonResponse({"id": order.id, "total": order.total}, status=201)
 
 
-def reserve_and_charge(order: Order) -> None:
-    order.reservation, order.total = stock.reserve(order.key, order.sku, order.quantity)
-    order.save()
-    payer = Customer.objects.filter(pk=order.customer_id, balance__gte=order.total)
-    if not payer.update(balance=F("balance") - order.total):
-        raise Refusal(402, "insufficient funds")  # The reservation needs no compensation.
+def reserve_payment(order: Order) -> None:
+    """The agent confirms the payment if the order commits, and cancels it otherwise."""
+    payment = {"orderKey": order.key, "customer": order.customer_id, "amount": order.total}
+    try:
+        assent.current().execute("payments", "TRY reserve(%s)", json.dumps(payment))
+    except assent.Aborted as error:
+        if error.abort.database_code == "HTTP 402":
+            raise Refusal(402, "insufficient funds") from error  # The goods return by rollback.
+        raise
+
+
+def publish_event(order: Order) -> None:
+    """The agent sends it once both databases show the order, in order for each customer."""
+    event = {"orderKey": order.key, "reservation": order.reservation}
+    with connection.cursor() as cursor:
+        cursor.execute("SELECT assent_publish('order_events', %s, %s)",
+                       [order.customer_id, json.dumps(event)])
 
 
 urlpatterns = [
     path("customers", require_POST(create_customer)),
     path("customers/<slug:name>", require_GET(show_customer)),
     path("orders", require_POST(create_order)),
+    path("order-events", require_POST(receivers.order_event)),
+    path("payments", require_POST(receivers.payment)),
 ]
