@@ -79,7 +79,7 @@ Result<v1::OutboxReply> Manage(OutboxRequest::Action action, const OutboxArgumen
 Status AwaitOutbox(const std::string& resource, Connection& connection) {
   v1::ListOutboxRequest request;
   request.set_resource(resource);
-  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(10);
+  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(45);
   while (true) {
     const auto reply = connection.ListOutbox(request);
     const std::string why = reply.ok() ? reply->unregistered() : reply.status().message();
@@ -140,6 +140,10 @@ int PrintSchema(const OutboxArguments& arguments, const Io& io) {
     if (arguments.agent_user.empty()) continue;
     for (const std::string& grant : outbox::AgentGrants(arguments.kind, part, arguments.agent_user))
       sql += grant + ";\n";
+  }
+  if (arguments.agent_user.empty()) {
+    io.err << "assentctl: note: if the agents use another database user than this script, add "
+              "--agent-user USER for their grants\n";
   }
   io.out << (io.json ? Dump({{"sql", sql}}) : sql);
   return kExitOk;

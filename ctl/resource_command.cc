@@ -78,6 +78,9 @@ void DescribeResource(OptionSet& program, ResourceArguments& arguments) {
   init.Add("outbox", &arguments.parts.outbox, "Instead, install the outbox and assent_publish");
   init.Add("inbox", &arguments.parts.inbox, "Instead, install the inbox and assent_step");
   init.Add("print", &arguments.print, "With --outbox or --inbox: only print the SQL");
+  init.Add("agent_user", &arguments.agent_user,
+           "With --print: add the grants for this database user of the agents")
+      .ExternalName();
   OptionSet& accept =
       resource.AddCommand("accept", "Let a refused server replace the resource's data");
   accept.Add("agent", &arguments.agent, "The agent of that server, if several are refused");
@@ -132,6 +135,7 @@ int RunResource(std::string_view command, const ResourceArguments& arguments,
     OutboxArguments install;
     install.resource = arguments.resource;
     install.parts = arguments.parts;
+    install.agent_user = arguments.agent_user;
     install.reason = arguments.reason;
     return InstallSchema(install, arguments.print, connection, io);
   }

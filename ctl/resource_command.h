@@ -16,6 +16,7 @@ struct ResourceArguments {
   bool force = false;
   SchemaParts parts;
   bool print = false;
+  std::string agent_user;
   std::string reason;
 };
 

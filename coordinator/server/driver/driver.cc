@@ -365,6 +365,7 @@ void Driver::On(LinkOpened& event) {
                               {"link", event.link},
                               {"peer", event.hello.peer},
                               {"resources", resources}});
+  outbox_.AgentLeft(event.hello.agent_id);
   seals_.AgentConnected(event.hello);
   catalog_.CountAgents();
   event.reply(AgentWelcome{.group = {.cluster = group->cluster,
@@ -389,6 +390,7 @@ void Driver::On(LinkClosed& event) {
     LogWarning("agent_disconnected", {{"agent", hello->agent_id}, {"peer", hello->peer}});
     catalog_.CountAgents();
     histories_.LinkClosed(*hello);
+    outbox_.AgentLeft(hello->agent_id);
     live_.AskOthers(hello->agent_id);
   }
 }

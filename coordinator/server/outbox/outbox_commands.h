@@ -18,6 +18,8 @@ class OutboxCommands {
   void List(ListOutboxCall& call);
   void Manage(ManageOutboxCall& call);
   void Take(link::OutboxCommandDone& done);
+  // Its link has closed, or was replaced.
+  void AgentLeft(const std::string& agent) { questions_.GiveUpOn(agent, "has disconnected"); }
   // Abandons pending commands at shutdown.
   void GiveUpAll() { questions_.GiveUpAll(); }
 

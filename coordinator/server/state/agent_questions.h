@@ -93,6 +93,15 @@ class AgentQuestions {
     if (--round->second.open == 0) End(round);
   }
 
+  // Fails the requests to an agent that can't answer them any more.
+  void GiveUpOn(const std::string& agent, const std::string& problem) {
+    std::vector<uint64_t> lost;
+    for (const auto& [id, question] : questions_) {
+      if (question.agent == agent) lost.push_back(id);
+    }
+    for (uint64_t id : lost) Close(id, problem);
+  }
+
   // Abandons pending requests at shutdown.
   void GiveUpAll() { GiveUp(MonotonicTime::max()); }
 

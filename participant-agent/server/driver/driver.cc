@@ -202,8 +202,11 @@ void Driver::On(LinkSaid& event) {
 
 void Driver::On(ResourceProbed& event) {
   const bool changed = resources_.At(event.resource).Probed(event);
-  if (changed && (resources_.AllProbed() || !coordinators_.hello_due())) SendHello();
   outboxes_.Probed(resources_.At(event.resource));
+  if (!changed) return;
+  // Each hello restarts the links, so an outbox and its services are announced together.
+  if (outboxes_.ProbeServices()) return coordinators_.DeferHello(clock_.Now() + kProbeTimeout);
+  if (resources_.AllProbed() || !coordinators_.hello_due()) SendHello();
 }
 
 void Driver::On(ResourceUnreachable& event) {

@@ -46,12 +46,18 @@ void OutboxMessages::On(OutboxCommandDone& event) {
 
 void OutboxMessages::Probed(Resource& resource) {
   if (Outbox* outbox = resource.database().outbox()) outbox->Probed(*resource.report());
-  if (!resource.report()->has_outbox) return;
-  // A service that has found no outbox would otherwise wait for a long backoff.
-  for (auto& [name, other] : resources_.all()) {
-    const bool unserved = other.options().service_of == resource.name() && !other.accepted();
-    if (unserved) other.database().ProbeSoon();
+}
+
+bool OutboxMessages::ProbeServices() {
+  bool any = false;
+  for (auto& [name, service] : resources_.all()) {
+    const Resource* home = resources_.Find(service.options().service_of);
+    if (home == nullptr || !home->report() || !home->report()->has_outbox) continue;
+    if (!service.report() || service.report()->has_outbox) continue;
+    service.database().ProbeSoon();
+    any = true;
   }
+  return any;
 }
 
 Outbox* OutboxMessages::OutboxOf(const std::string& resource) {

@@ -16,6 +16,8 @@ class OutboxMessages {
   void On(OutboxCommandDone& event);
   // After the driver has taken a probe of this resource.
   void Probed(Resource& resource);
+  // Probes the services that have not found their resource's outbox yet. False if there are none.
+  bool ProbeServices();
 
  private:
   // Null if there is no such resource.

@@ -140,7 +140,8 @@ Status Install(const outbox::Database& database, bool inbox) {
     const auto result = (*session)->Run(sql, {});
     if (const auto* error = std::get_if<adapters::WorkError>(&result)) {
       return FailedPrecondition("the agent's user could not install it: " + error->detail +
-                                "; add --print, and run that SQL as the owner of the database");
+                                "; add `--print --agent-user USER` with that user's name, and run "
+                                "the SQL as the owner of the database");
     }
   }
   return Ok();
