@@ -1,0 +1,211 @@
+"""Private databases, as an application sees them. Each transaction inserts its entry into the table
+`journal` of all its databases. Consumers record what they apply in `effects`."""
+import atexit
+import functools
+import signal
+import subprocess
+import threading
+import time
+from collections import defaultdict
+from contextlib import ExitStack, closing, suppress
+from typing import Any, Callable, Dict, List, Optional, TypeVar
+
+import psycopg2
+import pymysql
+from address import HOST
+from cluster import HANG_TIMEOUT
+from outbox_gate import Gate
+from servers import _LAUNCHER, Mariadb, Postgresql, Server
+
+T = TypeVar("T")
+PG, MY = BOTH = ("bank_pg", "bank_my")
+DRIVER_ERRORS = (psycopg2.Error, pymysql.Error)
+_EFFECTS = "CREATE TABLE effects (id varchar(80) NOT NULL, operation varchar(8) NOT NULL)"
+
+
+class StepRefused(Exception):
+    """assent_step has told the consumer to refuse the request."""
+
+
+def journal_sql(entry: str) -> str:
+    return f"INSERT INTO journal (entry) VALUES ('{entry}')"
+
+
+class Database:
+    """MariaDB or MySQL. Agents and applications are the user `ordinary`, and pass `gate`."""
+
+    tables = "assent_"  # The prefix of the outbox's tables.
+    agent_user = f"ordinary@{HOST}"
+    _call = "CALL"
+    _crash_signal = signal.SIGKILL
+
+    def __init__(self, cleanup: ExitStack, resource: str, server: Server) -> None:
+        self.resource = resource
+        self.server = server
+        self.gate = cleanup.enter_context(closing(Gate()))
+        self.gate.lead_to(server.port)
+        self._cleanup = cleanup
+        self._idle: Dict[Server, List[Any]] = defaultdict(list)
+        self._sessions = threading.Semaphore(8)
+        cleanup.callback(self._close_sessions)
+
+    def reset(self, agent_may_install: bool) -> None:
+        """Removes everything that an earlier cluster has left."""
+        self._close_sessions()
+        for format_id, length, _, xid in self.server.prepared():
+            name = f"0x{xid[:length].hex()}, 0x{xid[length:].hex()}, {format_id}"
+            with suppress(pymysql.Error):  # Reported for a branch that has written nothing.
+                self.server.run(f"XA ROLLBACK {name}")
+        user = f"ordinary@'{HOST}'"
+        privileges = "ALL" if agent_may_install else "SELECT, INSERT, UPDATE, DELETE, CREATE"
+        self.server.run(
+            "DROP DATABASE bank", "CREATE DATABASE bank", "USE bank", _EFFECTS,
+            "CREATE TABLE journal (place serial, entry varchar(80) PRIMARY KEY)",
+            f"REVOKE ALL PRIVILEGES, GRANT OPTION FROM {user}",
+            f"GRANT {getattr(self.server, 'agent_privileges')} ON *.* TO {user}",
+            f"GRANT {privileges} ON bank.* TO {user}")
+
+    def connect(self, port: int = 0, lock_seconds: float = HANG_TIMEOUT) -> Any:
+        return pymysql.connect(
+            host=HOST, port=port or self.gate.port, user="ordinary", database="bank",
+            init_command=f"SET innodb_lock_wait_timeout = {lock_seconds:g}")
+
+    def run_script(self, script: str) -> None:
+        """As the administrator, with the database's own command-line client."""
+        subprocess.run(self._shell(), input=script, text=True, check=True,
+                       stdout=subprocess.DEVNULL)
+
+    def _shell(self) -> List[str]:
+        return ["mariadb", "--no-defaults", "-h", HOST, "-P", str(self.server.port),
+                "-u", "privileged", "bank"]
+
+    def publish_sql(self, destination: str, key: Optional[str], payload: str,
+                    headers: Optional[str] = None) -> str:
+        arguments = ("NULL" if one is None else f"'{one}'"
+                     for one in (destination, key, payload, headers))
+        return f"{self._call} assent_publish({', '.join(arguments)})"
+
+    def step(self, cursor: Any, consumer: str, id: str, operation: str) -> bool:
+        """Records an effect if the inbox allows it."""
+        try:
+            cursor.execute(f"{self._call} assent_step(%s, %s, %s)", (consumer, id, operation))
+        except DRIVER_ERRORS as error:
+            if "refuse the request" in str(error):
+                raise StepRefused(str(error)) from None
+            raise
+        runs = bool(cursor.fetchone()[0] == "run")
+        if runs:
+            cursor.execute("INSERT INTO effects VALUES (%s, %s)", (id, operation))
+        return runs
+
+    def transact(self, work: Callable[[Any], T]) -> T:
+        """Commits work(cursor) on the current primary, and repeats it after a database error."""
+        deadline = time.monotonic() + 3 * HANG_TIMEOUT
+        while True:
+            try:
+                with self._sessions:
+                    return self._transact_once(self.server, work)
+            except DRIVER_ERRORS:
+                if time.monotonic() > deadline:
+                    raise
+            time.sleep(0.05)
+
+    def _transact_once(self, server: Server, work: Callable[[Any], T]) -> T:
+        idle = self._idle[server]
+        try:
+            connection = idle.pop()
+        except IndexError:
+            connection = self.connect(server.port)
+        try:
+            with connection.cursor() as cursor:
+                result = work(cursor)
+            connection.commit()
+        except BaseException:
+            with suppress(*DRIVER_ERRORS):
+                connection.close()
+            raise
+        idle.append(connection)
+        return result
+
+    def _close_sessions(self) -> None:
+        for idle in self._idle.values():
+            while idle:
+                idle.pop().close()
+
+    def shows(self, entry: str) -> bool:
+        def look(cursor: Any) -> bool:
+            cursor.execute("SELECT 1 FROM journal WHERE entry = %s", (entry,))
+            return bool(cursor.fetchall())
+
+        return self.transact(look)
+
+    def count(self, table: str) -> int:
+        """The rows in one of the outbox's tables."""
+        return int(self.server.value(f"SELECT COUNT(*) FROM {self.tables}{table}"))
+
+    def crash(self) -> None:
+        """Also restarts it. Call it in the main thread: a server ends with its thread."""
+        process: Any = self.server._process
+        process.send_signal(self._crash_signal)
+        process.wait(HANG_TIMEOUT)
+        (self.server.directory / "init.sql").write_text("")  # It would run again.
+        self.server.start(*process.args[len(_LAUNCHER):])
+
+    def switch_over(self) -> None:
+        """The procedure of docs/guides/databases.md, to a new replica."""
+        old = self.server
+        new = type(old)(self._cleanup, old)
+        old.demote()
+        time.sleep(1)  # The procedure asks for one second.
+        new.promote(old)
+        self.server = new
+        self.gate.lead_to(new.port)
+
+
+class _RoomyPostgresql(Postgresql):
+    def _start(self, *options: str) -> None:
+        super()._start("--max_connections=250", *options)
+
+
+class PostgresqlDatabase(Database):
+    tables = "assent_messages."
+    agent_user = "ordinary"
+    _call = "SELECT"
+    _crash_signal = signal.SIGQUIT  # Immediate shutdown: no checkpoint, and no orphaned backends.
+
+    def reset(self, agent_may_install: bool) -> None:
+        self._close_sessions()
+        self.server.run(
+            *(f"ROLLBACK PREPARED '{gid}'" for gid, in self.server.prepared()),
+            "DROP OWNED BY ordinary CASCADE",
+            "DROP SCHEMA IF EXISTS public, assent_messages CASCADE", "CREATE SCHEMA public",
+            "GRANT USAGE ON SCHEMA public TO PUBLIC", _EFFECTS,
+            "CREATE TABLE journal (place bigint GENERATED ALWAYS AS IDENTITY, "
+            "entry varchar(80) PRIMARY KEY)",
+            "GRANT ALL ON journal, effects TO ordinary")
+        if agent_may_install:
+            self.server.run("GRANT CREATE ON DATABASE bank TO ordinary",
+                            "GRANT CREATE ON SCHEMA public TO ordinary")
+
+    def connect(self, port: int = 0, lock_seconds: float = HANG_TIMEOUT) -> Any:
+        return psycopg2.connect(host=HOST, port=port or self.gate.port, user="ordinary",
+                                dbname="bank", options=f"-c lock_timeout={lock_seconds:g}s")
+
+    def _shell(self) -> List[str]:
+        return ["psql", "-X", "-v", "ON_ERROR_STOP=1", "-h", HOST, "-p", str(self.server.port),
+                "-U", "privileged", "bank"]
+
+
+def start_databases(cleanup: ExitStack) -> Dict[str, Database]:
+    return {PG: PostgresqlDatabase(cleanup, PG, _RoomyPostgresql(cleanup)),
+            MY: Database(cleanup, MY, Mariadb(cleanup))}
+
+
+@functools.lru_cache(maxsize=None)
+def shared_databases() -> Dict[str, Database]:
+    """For one cluster at a time."""
+    cleanup = ExitStack()
+    try:
+        return start_databases(cleanup)
+    finally:
+        atexit.register(cleanup.close)
