@@ -1,0 +1,55 @@
+"""The faults of the campaign. Each returns when its victim runs again."""
+import random
+import time
+from functools import partial
+from typing import Callable, List, NamedTuple, Sequence
+
+from outbox_cluster import OutboxCluster
+from outbox_databases import Database
+from outbox_subscriptions import Subscription
+from testbed import Daemon
+
+
+class Fault(NamedTuple):
+    kind: str
+    victim: str
+    inject: Callable[[], None]
+
+
+def _kill(daemons: Sequence[Daemon], seconds: float) -> None:
+    for daemon in daemons:
+        daemon.stop()
+    time.sleep(seconds)
+    for daemon in daemons:
+        daemon.start()
+
+
+def _delay_commits(database: Database, seconds: float) -> None:
+    """Leaves transactions half committed, so that an early message would be noticed."""
+    with database.gate.closed():
+        time.sleep(seconds)
+
+
+def draw_faults(dice: random.Random, bed: OutboxCluster, subscriptions: Sequence[Subscription],
+                rounds: int) -> List[Fault]:
+    """Each round kills every agent, database and broker, the leader, and all coordinators. The
+    switchover is first, because its new replica replays everything that came before."""
+    def pause() -> float:
+        return dice.uniform(0.2, 1.5)
+
+    databases = list(bed.databases.values())
+    switched = dice.choice(databases)
+    faults = [Fault("switchover", switched.resource, switched.switch_over)]
+    for _ in range(rounds):
+        round = [
+            Fault("coordinator kill", "the leader", lambda: _kill([bed.leader()], 0.5)),
+            Fault("coordinator kill", "all", partial(_kill, bed.nodes, pause())),
+            *(Fault("agent kill", agent.name, partial(_kill, [agent], pause()))
+              for agents in bed.agents_of.values() for agent in agents),
+            *(Fault("database kill", one.resource, one.crash) for one in databases),
+            *(Fault("commit delay", one.resource, partial(_delay_commits, one, 0.5 + pause()))
+              for one in databases),
+            *(Fault("broker kill", one.name, one.crash_broker) for one in subscriptions)]
+        dice.shuffle(round)
+        faults += round
+    return faults
