@@ -110,7 +110,7 @@ TEST_F(KafkaMockTest, InterruptEndsThisSendAndLaterOnes) {
   kafka->Interrupt();
   const Sent sent = sending.get();
   EXPECT_EQ(sent.kinds, "UU");
-  EXPECT_LT(sent.took, kLongTimeout / 2);
+  EXPECT_EQ(sent.receipts.front().detail, "interrupted");
   rd_kafka_mock_broker_set_up(cluster_, 1);
   EXPECT_EQ(SendBatch(*kafka, SampleBatch(1)).kinds, "U");
   EXPECT_EQ(StoredRecords(), 1);

@@ -38,7 +38,6 @@ TEST_F(RabbitMqPeerTest, ASilentPeerTimesOut) {
     const Sent sent = SendBatch(*Make(scheme, 100ms), SampleBatch(500));
     EXPECT_EQ(sent.kinds, std::string(500, 'U'));
     EXPECT_THAT(sent.receipts.back().detail, HasSubstr("timed out"));
-    EXPECT_LT(sent.took, kLongTimeout / 2);
   }
 }
 

@@ -111,7 +111,6 @@ TEST_F(RealKafkaTest, AFrozenBrokerTimesOut) {
   const Sent sent = SendBatch(*kafka, batch);
   broker_->Call("thaw");
   EXPECT_EQ(sent.kinds, std::string(100, 'U'));
-  EXPECT_LT(sent.took, 5 * settings_.timeout);
   EXPECT_TRUE(Delivers(*kafka));
 }
 

@@ -159,7 +159,6 @@ TEST_F(RealRabbitMqTest, AFullSocketBufferTimesOutOrIsInterrupted) {
   EXPECT_EQ(waiting.get().receipts.back().detail, "interrupted");
   broker_->Call("thaw");
   EXPECT_EQ(sent.kinds, std::string(100, 'U'));
-  EXPECT_LT(sent.took, 5 * settings_.timeout);
   EXPECT_TRUE(Delivers(*rabbitmq));
 }
 

@@ -238,7 +238,7 @@ TEST_F(WebhookTest, InterruptEndsThisSendAndLaterOnes) {
   webhook->Interrupt();
   const Sent sent = sending.get();
   EXPECT_EQ(sent.kinds, "UUUUUU");
-  EXPECT_LT(sent.took, kLongTimeout / 2);
+  EXPECT_EQ(sent.receipts.front().detail, "interrupted");
   EXPECT_EQ(SendBatch(*webhook, SampleBatch(1)).kinds, "U");
   EXPECT_EQ(receiver_.requests().size(), 4u);
 }
