@@ -65,3 +65,8 @@ assent_test(NAME bench_distance_test LABEL unit NOT_DEFAULT LIBS assent_bench_li
 assent_test(NAME log_bench_test LABEL unit NOT_DEFAULT LIBS assent_log_bench_lib nlohmann_json::nlohmann_json
   SOURCES log_bench_test.cc log_report_test.cc soak_judge_test.cc
   PROGRAMS assent_log_bench)
+
+# The baseline and the receiver of tests/bench/outbox.
+add_executable(assent_outbox_loop outbox-src/outbox_loop.cc)
+set_target_properties(assent_outbox_loop PROPERTIES OUTPUT_NAME assent-outbox-loop)
+target_link_libraries(assent_outbox_loop PRIVATE assent::adapters assent::outbox_destinations PkgConfig::HTTPLIB assent::warnings)

@@ -1,0 +1,106 @@
+// The two helpers of tests/bench/outbox.
+//
+//   assent-outbox-loop sink PORT
+//       An HTTP server that accepts every POST.
+//   assent-outbox-loop KIND PORT webhook|kafka ADDRESS SECRET
+//       The relay's baseline: selects, sends and deletes the rows of the destination "bare",
+//       without keys, seals or blocks. Prints the seconds that it took.
+#include <httplib.h>
+
+#include <chrono>
+#include <iostream>
+#include <string>
+#include <vector>
+
+#include "adapters/make_resource_manager.h"
+#include "outbox/destinations/destination.h"
+
+namespace assent::bench {
+namespace {
+
+int ServeSink(int port) {
+  httplib::Server server;
+  server.new_task_queue = [] { return new httplib::ThreadPool(128); };
+  server.set_keep_alive_max_count(SIZE_MAX);
+  server.set_tcp_nodelay(true);
+  server.Post(".*",
+              [](const httplib::Request&, httplib::Response& response) { response.status = 204; });
+  return server.listen("127.0.0.1", port) ? 0 : 1;
+}
+
+std::string TextOf(adapters::Value& value) {
+  auto* bytes = std::get_if<adapters::Bytes>(&value);
+  return std::move(bytes != nullptr ? bytes->value : std::get<std::string>(value));
+}
+
+Status Drain(adapters::SqlSession& session, const std::string& table,
+             outbox::Destination& destination) {
+  const std::string rows = " FROM " + table + " WHERE destination = 'bare'";
+  while (true) {
+    auto read =
+        session.Run("SELECT seq, id, msg_key, payload" + rows + " ORDER BY seq LIMIT 500", {});
+    if (const auto* error = std::get_if<adapters::WorkError>(&read)) return Internal(error->detail);
+    std::vector<outbox::Message> messages;
+    std::string numbers;
+    for (auto& row : std::get<adapters::ResultSet>(read).rows) {
+      messages.push_back({.row = {std::get<int64_t>(row[0]), TextOf(row[1])},
+                          .key = TextOf(row[2]),
+                          .payload = TextOf(row[3])});
+      numbers += (numbers.empty() ? "" : ",") + std::to_string(messages.back().row.seq);
+    }
+    if (messages.empty()) return Ok();
+    std::vector<const outbox::Message*> wave;
+    wave.reserve(messages.size());
+    for (const outbox::Message& message : messages) wave.push_back(&message);
+    for (const outbox::Receipt& receipt : destination.Send(wave)) {
+      if (receipt.kind != outbox::Receipt::Kind::kDelivered) return Internal(receipt.detail);
+    }
+    const auto deleted = session.Run("DELETE" + rows + " AND seq IN (" + numbers + ")", {});
+    if (const auto* error = std::get_if<adapters::WorkError>(&deleted))
+      return Internal(error->detail);
+  }
+}
+
+Status RunLoop(const std::vector<std::string>& args) {
+  auto manager =
+      adapters::MakeResourceManager(args[0], {.cluster = "bare",
+                                              .resource = "bare",
+                                              .host = "127.0.0.1",
+                                              .port = static_cast<uint16_t>(std::stoi(args[1])),
+                                              .database = "bank",
+                                              .user = "ordinary"});
+  if (!manager.ok()) return manager.status();
+  auto session = (*manager)->OpenSqlSession();
+  if (!session.ok()) return session.status();
+  outbox::DestinationSettings settings{.name = "bare", .kind = args[2]};
+  if (settings.kind == "kafka") {
+    settings.brokers = {args[3]};
+    settings.topic = "events";
+  } else {
+    settings.url = args[3];
+    settings.secret = args[4];
+  }
+  const auto destination = outbox::MakeDestination(settings);
+  const outbox::Message first{.row = {0, "connect"}};
+  destination->Send({&first});  // The relay has connected too.
+  const auto began = std::chrono::steady_clock::now();
+  const Status drained =
+      Drain(**session, args[0] == "postgresql" ? "assent_messages.outbox" : "assent_outbox",
+            *destination);
+  std::cout << std::chrono::duration<double>(std::chrono::steady_clock::now() - began).count()
+            << "\n";
+  return drained;
+}
+
+}  // namespace
+}  // namespace assent::bench
+
+int main(int argc, char** argv) {
+  const std::vector<std::string> args(argv + 1, argv + argc);
+  if (args.size() == 2 && args[0] == "sink") return assent::bench::ServeSink(std::stoi(args[1]));
+  const assent::Status status = args.size() == 5
+                                    ? assent::bench::RunLoop(args)
+                                    : assent::InvalidArgument("run tests/bench/outbox instead");
+  if (!status.ok()) std::cerr << "assent-outbox-loop: " << status.message() << "\n";
+  return status.ok() ? 0 : 1;
+}
