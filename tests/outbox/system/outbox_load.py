@@ -1,5 +1,6 @@
 """Threads that run the campaign's transactions, each of them once."""
 import itertools
+import math
 import random
 import threading
 import time
@@ -109,6 +110,7 @@ class Load:
     def __init__(self, bed: OutboxCluster, destinations: Sequence[str], seed: int) -> None:
         self.plans: Dict[str, Plan] = {}
         self.messages = self.tries = 0  # Of acknowledged commits.
+        self.limit = math.inf  # The workers wait at this number of messages.
         self._bed, self._destinations, self._seed = bed, destinations, seed
         self._client = bed.application(assent.Patience(begin=2, work=2))
         self._lock = threading.Lock()
@@ -141,4 +143,6 @@ class Load:
                 with self._lock:
                     self.messages += len(plan.messages)
                     self.tries += len(plan.tries)
+            while self.messages >= self.limit and not self._stopped.wait(0.05):
+                pass
         worker.close()

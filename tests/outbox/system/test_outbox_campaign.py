@@ -6,6 +6,7 @@ OUTBOX_BROKERS   if not empty, Kafka and RabbitMQ are destinations too
 ASSENT_MYSQL     if not empty, the MySQL server in this folder is a third database
 OUTBOX_LOGS      a folder that receives the logs of the coordinators and agents
 """
+import math
 import os
 import random
 import time
@@ -70,7 +71,10 @@ class Campaign(unittest.TestCase):
                 self.wait_for_share(load, number / (len(faults) + 1))
                 print(f"\n{time.monotonic() - began:.0f} s, {load.messages} messages: "
                       f"{fault.kind} of {fault.victim}", end="", flush=True)
+                if fault.kind == "broker kill":  # A full load would starve the broker's start.
+                    load.limit = load.messages + max(200, MESSAGES // len(faults))
                 fault.inject()
+                load.limit = math.inf
             self.wait_for_share(load, 1)
         self.drain()
         say(f"seed {SEED}, {time.monotonic() - began:.0f} s")
