@@ -19,6 +19,7 @@ constexpr char kGroupHeader[] = "assent-group";  // See admin_service.proto.
 // Extra time for calls in which the coordinator waits for databases.
 constexpr std::chrono::seconds kDatabases{5};
 constexpr std::chrono::seconds kExamination{10};
+constexpr std::chrono::seconds kOutboxChange{60};
 constexpr std::chrono::seconds kResolution{7};  // It may first wait for a backup point.
 
 // The retry interval during an election.
@@ -299,7 +300,7 @@ Result<v1::OutboxReply> Connection::ListOutbox(const v1::ListOutboxRequest& requ
 }
 
 Result<v1::OutboxReply> Connection::ManageOutbox(const v1::ManageOutboxRequest& request) {
-  return Call(&Admin::ManageOutbox, request, kExamination);
+  return Call(&Admin::ManageOutbox, request, kOutboxChange);
 }
 
 Result<v1::ListResourcesReply> Connection::ListResources() {

@@ -34,6 +34,7 @@ void FakeAgent::Send(AgentOutput batch) {
   MoveAll(batch.history_checks, told.history_checks);
   MoveAll(batch.seal_answers, told.seal_answers);
   MoveAll(batch.probes, told.probes);
+  MoveAll(batch.outbox_commands, told.outbox_commands);
 }
 
 bool FakeAgent::ToldToPrepare(const Gid& gid) const {

@@ -128,5 +128,23 @@ TEST_F(OutboxTest, OlderAgentGetsNoBranchEvenFromALaterLeader) {
               HasSubstr("agent released is too old"));
 }
 
+TEST_F(OutboxTest, CommandWaitsForASlowAgentButNotForAClosedLink) {
+  Boot();
+  Upgrade();
+  auto agent = ConnectToOrders("slow", /*outbox=*/false);
+  Pending<OutboxAnswer> pending;
+  driver_->Post(ManageOutboxCall{
+      .resource = "orders", .request = "r", .description = "install", .reply = pending.reply()});
+  for (int second = 0; second < 30; ++second) {
+    Say(*agent, {});
+    Pass(std::chrono::seconds(1));
+  }
+  EXPECT_EQ(agent->told.outbox_commands.size(), 1u);
+  EXPECT_FALSE(pending.answered());
+  Disconnect(*agent);
+  Pump();
+  EXPECT_TRUE(pending.refused());
+}
+
 }  // namespace
 }  // namespace assent::coordinator

@@ -39,7 +39,7 @@ void OutboxCommands::Send(link::OutboxCommand command, Reply<OutboxAnswer> reply
   if (link == nullptr) {
     return reply(Refusal{FailedPrecondition("resource " + resource + ": " + unasked.reason)});
   }
-  const uint64_t round = questions_.Begin([reply = std::move(reply)](Findings findings) {
+  auto done = [reply = std::move(reply)](Findings findings) {
     if (!findings.unasked.empty()) {
       const UnaskedResource& silent = findings.unasked.front();
       return reply(Refusal{FailedPrecondition("agent " + silent.agent + " " + silent.reason +
@@ -47,7 +47,9 @@ void OutboxCommands::Send(link::OutboxCommand command, Reply<OutboxAnswer> reply
     }
     if (!findings.done.status.ok()) return reply(Refusal{findings.done.status});
     reply(OutboxAnswer{std::move(findings.done.reply)});
-  });
+  };
+  const uint64_t round =
+      questions_.Begin(std::move(done), command.manage.empty() ? kListTimeout : kManageTimeout);
   command.request = questions_.Add(
       {.round = round, .resource = resource, .agent = link->hello.agent_id, .note = {}});
   link->gathered.outbox_commands.push_back(std::move(command));

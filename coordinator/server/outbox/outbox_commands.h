@@ -24,7 +24,8 @@ class OutboxCommands {
   void GiveUpAll() { questions_.GiveUpAll(); }
 
  private:
-  static constexpr std::chrono::seconds kTimeout{10};
+  static constexpr std::chrono::seconds kListTimeout{10};
+  static constexpr std::chrono::seconds kManageTimeout{60};  // An installation runs DDL.
   struct Findings {
     link::OutboxCommandDone done{};
     std::vector<UnaskedResource> unasked{};
@@ -35,7 +36,7 @@ class OutboxCommands {
 
   Node& node_;
   AuditRecorder& audit_;
-  AgentQuestions<Findings, Nothing> questions_{node_, kTimeout};
+  AgentQuestions<Findings, Nothing> questions_{node_, kListTimeout};
 };
 
 }  // namespace assent::coordinator
