@@ -35,7 +35,8 @@ void CollectFrom(const std::string& text, const std::regex& pattern, std::set<st
 std::set<std::string> Steps() {
   static const std::regex step("ASSENT_FAILPOINT\\(\"([^\"]+)\"\\)");
   std::set<std::string> steps;
-  for (const char* room : {"base", "txlog", "adapters", "coordinator", "outbox", "participant-agent"}) {
+  for (const char* room :
+       {"base", "txlog", "adapters", "coordinator", "outbox", "participant-agent"}) {
     for (const auto& entry :
          fs::recursive_directory_iterator(fs::path(assent::tests::SourceDir()) / room)) {
       if (entry.path().extension() == ".cc") CollectFrom(Read(entry.path()), step, &steps);
