@@ -24,7 +24,13 @@ class _RollBack(Exception):
     pass
 
 
-class _Worker:
+def _is_closed(connection: Any) -> bool:
+    return bool(connection.closed if hasattr(connection, "closed") else not connection.open)
+
+
+class Worker:
+    """Keeps one connection to each database, as a pool would."""
+
     def __init__(self, bed: OutboxCluster, client: assent.Client) -> None:
         self._databases = bed.databases
         self._client = client
@@ -49,7 +55,8 @@ class _Worker:
         time.sleep(0 if plan.rolls_back else 0.1)
 
     def _connection(self, resource: str) -> Any:
-        if resource not in self._connections:
+        # A commit can succeed although its connection was lost: an agent finishes the branch.
+        if resource not in self._connections or _is_closed(self._connections[resource]):
             self._connections[resource] = self._databases[resource].connect(0, LOCK_SECONDS)
         return self._connections[resource]
 
@@ -133,7 +140,7 @@ class Load:
                 worker.result()
 
     def _work(self, number: int) -> None:
-        dice, worker = random.Random(f"{self._seed}/{number}"), _Worker(self._bed, self._client)
+        dice, worker = random.Random(f"{self._seed}/{number}"), Worker(self._bed, self._client)
         for count in itertools.takewhile(lambda _: not self._stopped.is_set(), itertools.count()):
             plan = draw_plan(dice, f"w{number}-{count}", list(self._bed.databases),
                              self._destinations)
