@@ -102,6 +102,13 @@ void OnNotice(void* reports, const PGresult* notice) {
 
 }  // namespace
 
+WorkError Failure::ToWorkError() const {
+  return {.cause = lost ? Cause::kConnectionLost : CauseOfStatement(code, message),
+          .code = code,
+          .detail = message,
+          .session_lost = lost};
+}
+
 std::string Failure::Text() const { return code.empty() ? message : message + " (" + code + ")"; }
 
 void Connection::Close::operator()(pg_conn* connection) const { PQfinish(connection); }

@@ -33,6 +33,8 @@ struct Failure {
 
   // "message (code)"
   std::string Text() const;
+  // For a statement outside a branch.
+  WorkError ToWorkError() const;
 };
 
 template <typename T>

@@ -7,20 +7,11 @@
 #include <utility>
 #include <vector>
 
-#include "adapters/postgres/classify.h"
 #include "adapters/postgres/connection.h"
 #include "adapters/postgres/statement.h"
 
 namespace assent::adapters::postgres {
 namespace {
-
-WorkError ErrorOf(const Failure& failure) {
-  return {.cause = failure.lost ? Cause::kConnectionLost
-                                : CauseOfStatement(failure.code, failure.message),
-          .code = failure.code,
-          .detail = failure.message,
-          .session_lost = failure.lost};
-}
 
 bool Reads(const std::string& sql) {
   constexpr std::string_view kQueries[] = {"SELECT", "WITH", "VALUES", "TABLE", "SHOW", "EXPLAIN"};
@@ -46,8 +37,8 @@ class PostgresSnapshot final : public Snapshot {
     if (rows.Exceed(1)) {
       return WorkError{.cause = Cause::kStatementFailed, .detail = std::string(kResultTooLarge)};
     }
-    if (const auto* failure = std::get_if<Failure>(&answer)) return ErrorOf(*failure);
-    if (const auto failure = CheckTablesUnchanged(*connection_)) return ErrorOf(*failure);
+    if (const auto* failure = std::get_if<Failure>(&answer)) return failure->ToWorkError();
+    if (const auto failure = CheckTablesUnchanged(*connection_)) return failure->ToWorkError();
     return ResultSet{.columns = ColumnsOf(std::get<PgResult>(answer)), .rows = rows.Take()};
   }
 
@@ -91,7 +82,7 @@ std::variant<std::unique_ptr<Snapshot>, WorkError> TakeSnapshot(const ConnectOpt
   const auto begun = connection->Run(
       "RESET search_path; BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY; SELECT "
       "pg_is_in_recovery()");
-  if (const auto* failure = std::get_if<Failure>(&begun)) return ErrorOf(*failure);
+  if (const auto* failure = std::get_if<Failure>(&begun)) return failure->ToWorkError();
   if (of_primary && std::get<PgResult>(begun).IsTrue(0, 0)) {
     return WorkError{.cause = Cause::kNotPrimary,
                      .detail = options.host + " is a standby, which may lack recent commits",

@@ -4,7 +4,6 @@
 #include <utility>
 #include <vector>
 
-#include "adapters/postgres/classify.h"
 #include "adapters/postgres/connection.h"
 
 namespace assent::adapters::postgres {
@@ -16,14 +15,6 @@ constexpr char kSqlSessionSetUp[] =
     " SELECT pg_is_in_recovery() OR current_setting('default_transaction_read_only') = 'on',"
     " set_config('synchronous_commit', CASE WHEN level IN ('off', 'local') THEN 'on' ELSE level"
     " END, false) FROM current_setting('synchronous_commit') level";
-
-WorkError SqlSessionError(const Failure& failure) {
-  return {.cause = failure.lost ? Cause::kConnectionLost
-                                : CauseOfStatement(failure.code, failure.message),
-          .code = failure.code,
-          .detail = failure.message,
-          .session_lost = failure.lost};
-}
 
 WorkError NotTheWritablePrimary(const std::string& host) {
   return {.cause = Cause::kNotPrimary,
@@ -49,7 +40,7 @@ class PostgresSqlSession final : public SqlSession {
       result.rows.push_back(ValuesOf(row, 0));
       return true;
     });
-    if (const auto* failure = std::get_if<Failure>(&answer)) return SqlSessionError(*failure);
+    if (const auto* failure = std::get_if<Failure>(&answer)) return failure->ToWorkError();
     // The server reports a changed setting only with its next result.
     if (IsDemoted()) return NotTheWritablePrimary(host_);
     if (connection_->reports().unreplicated) {
@@ -78,7 +69,7 @@ std::variant<std::unique_ptr<SqlSession>, WorkError> OpenSqlSession(const Connec
   if (auto* error = std::get_if<WorkError>(&opened)) return std::move(*error);
   auto connection = std::get<std::unique_ptr<Connection>>(std::move(opened));
   const auto set_up = connection->Run(kSqlSessionSetUp);
-  if (const auto* failure = std::get_if<Failure>(&set_up)) return SqlSessionError(*failure);
+  if (const auto* failure = std::get_if<Failure>(&set_up)) return failure->ToWorkError();
   if (std::get<PgResult>(set_up).IsTrue(0, 0)) return NotTheWritablePrimary(options.host);
   return std::make_unique<PostgresSqlSession>(std::move(connection), options.host);
 }
