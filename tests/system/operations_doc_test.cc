@@ -89,6 +89,8 @@ class OperationsDocGroup : public testing::Test {
     std::istringstream lines(test_support::DocBlockUnder(Page(), "Start", "toml"));
     for (std::string line; std::getline(lines, line);) {
       if (line.starts_with("members") && !with_members) continue;
+      // These nodes are on loopback. security_doc_test covers TLS.
+      if (line.starts_with("tls_") || line.starts_with("http_listen")) continue;
       if (line.starts_with("node_id")) line = "node_id = " + id;
       if (line.starts_with("listen") || line.starts_with("peer_listen")) {
         ReplaceAll("10.0.0.1:", "10.0.0." + id + ":", &line);
