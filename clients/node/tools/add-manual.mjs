@@ -1,7 +1,9 @@
 // Puts the manual and the licence, which the repository keeps once, into the package that npm is about to pack.
-import {copyFileSync} from 'node:fs';
+import {copyFileSync, readFileSync, writeFileSync} from 'node:fs';
 
 const root = new URL('../../../', import.meta.url);
 const here = new URL('../', import.meta.url);
-copyFileSync(new URL('docs/guides/node.md', root), new URL('README.md', here));
+const pages = ['docs/guides/node.md', 'docs/concepts.md'].map((page) => readFileSync(new URL(page, root), 'utf8'));
+const manual = pages.join('\n').replaceAll('(../concepts.md#', '(#').replaceAll('(../concepts.md)', '(#concepts)');
+writeFileSync(new URL('README.md', here), manual);
 copyFileSync(new URL('LICENSE', root), new URL('LICENSE', here));
