@@ -1,0 +1,1 @@
+../../../prometheus/assent-alerts.yml
