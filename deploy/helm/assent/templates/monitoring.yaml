@@ -33,7 +33,7 @@ spec:
 {{- end }}
 {{- if .Values.monitoring.alerts }}
 {{- $alerts := .Files.Get "files/assent-alerts.yml" | fromYaml }}
-{{- range required "files/assent-alerts.yml must be a link to, or a copy of, deploy/prometheus/assent-alerts.yml" $alerts.groups }}
+{{- range required "files/assent-alerts.yml is missing: run deploy/helm/regenerate" $alerts.groups }}
   {{- range .rules }}
     {{- with .annotations }}
       {{- $_ := set . "runbook_url" (replace "docs/operations/runbook.md" $.Values.monitoring.runbookUrl .runbook_url) }}
