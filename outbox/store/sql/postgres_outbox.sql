@@ -105,6 +105,13 @@ BEGIN
   RETURN lines;
 END $$;
 
+-- Identifies the current transaction. Its id alone would recur after a dump and a restore.
+CREATE OR REPLACE FUNCTION assent_messages.token() RETURNS text
+LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
+BEGIN
+  RETURN concat(pg_current_xact_id(), '-', (date_part('epoch', now()) * 1000000)::bigint);
+END $$;
+
 -- Runs with its caller's privileges; applications call assent_publish.
 CREATE OR REPLACE FUNCTION assent_messages.publish(
   to_destination text, key_bytes bytea, body bytea, header_json text) RETURNS text
@@ -143,10 +150,11 @@ BEGIN
     PERFORM set_config('synchronous_commit', 'on', true);
   END IF;
   IF own_token IS NULL THEN
-    own_token := set_config('assent.token', message_id, true);
+    own_token := set_config('assent.token', assent_messages.token(), true);
     -- A deferred trigger publishes during PREPARE, after the seal.
     IF current_setting('assent.gtrid', true) <> '' THEN
-      INSERT INTO assent_messages.seals VALUES (own_token, current_setting('assent.gtrid'));
+      INSERT INTO assent_messages.seals VALUES (own_token, current_setting('assent.gtrid'))
+        ON CONFLICT DO NOTHING;
     END IF;
   END IF;
   -- The key is locked before the number is drawn.
@@ -191,10 +199,20 @@ DO $$
 BEGIN
   CREATE OR REPLACE PROCEDURE assent_messages.seal(gtrid text)
   LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $body$
+  DECLARE
+    published boolean := current_setting('assent.token', true) <> ''; -- NULL: never in this session.
   BEGIN
     gtrid := set_config('assent.gtrid', gtrid, true);
-    IF current_setting('assent.token', true) <> '' THEN
-      INSERT INTO assent_messages.seals VALUES (current_setting('assent.token'), gtrid)
+    -- RESET ALL empties the setting, but not the count of insertions. That count can include earlier
+    -- transactions, which only causes a seal without messages.
+    IF NOT published THEN
+      published := pg_current_xact_id_if_assigned() IS NOT NULL
+        AND NOT current_setting('transaction_read_only')::boolean
+        AND (pg_stat_get_xact_tuples_inserted('assent_messages.outbox'::regclass) > 0
+          OR NOT current_setting('track_counts')::boolean);
+    END IF;
+    IF published THEN
+      INSERT INTO assent_messages.seals VALUES (assent_messages.token(), gtrid)
         ON CONFLICT DO NOTHING;
     END IF;
   END $body$;

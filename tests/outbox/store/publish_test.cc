@@ -235,6 +235,7 @@ TEST_P(Outbox, ABranchThatHasNotPublishedIsNotSealed) {
   // The session of a read-only transaction may have published before.
   app_->Send("k", "local");
   app_->Run("START TRANSACTION READ ONLY");
+  if (postgres()) app_->Run("SELECT pg_current_xact_id()");
   app_->Run(SealStatement("g").sql);
   app_->Run("COMMIT");
   EXPECT_THAT(Must(store_->ListSeals("", 10)), IsEmpty());
@@ -252,6 +253,26 @@ TEST_P(Outbox, AMessageIsSealedAfterARollbackToASavepoint) {
   EXPECT_THAT(Payloads(), ElementsAre("kept", "later"));
   EXPECT_EQ(Read().at(0).sealed_by, "g");
   EXPECT_EQ(Read().at(1).sealed_by, "");
+}
+
+TEST_P(Outbox, AMessageIsSealedAfterResetAll) {
+  if (!postgres()) GTEST_SKIP() << "only PostgreSQL resets a session inside a transaction";
+  for (const std::string counts : {"on", "off"}) {
+    app_->Run("ALTER DATABASE " + options_.database + " SET track_counts = " + counts);
+    const auto app = Connect(options_);
+    for (const int messages : {2, 0}) {
+      app->Run("BEGIN");
+      for (int i = 0; i < messages; ++i) {
+        EXPECT_EQ(app->Publish("events", "k", counts).error, "");
+        app->Run("RESET ALL");
+      }
+      app->Run(SealStatement(counts).sql);
+      app->Run("COMMIT");
+    }
+  }
+  EXPECT_THAT(Payloads(), ElementsAre("on", "on", "off", "off"));
+  for (const Message& message : Read()) EXPECT_EQ(message.sealed_by, message.payload);
+  EXPECT_EQ(Must(store_->ListSeals("", 10)).size(), 2u);
 }
 
 TEST_P(Outbox, AMessageOfADeferredTriggerIsSealed) {
