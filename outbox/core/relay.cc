@@ -46,7 +46,7 @@ RelayAction Relay::Read() {
 
 RelayAction Relay::On(RowsRead& event) {
   // Empty reads are slow while an old transaction keeps PostgreSQL from removing deleted rows.
-  idle_pause_ = std::max(settings_.poll, std::min(4 * (now_ - read_at_), kLongestLocalPause));
+  const Duration pause_min = std::min(4 * (now_ - read_at_), kLongestLocalPause);
   read_at_ = now_;
   database_failures_ = 0;
   const auto retried =
@@ -54,6 +54,10 @@ RelayAction Relay::On(RowsRead& event) {
   skip_retries_ = 2 * retried > std::ssize(event.rows);
   page_ = Page(std::move(event.rows));
   BlockHeldLanes();
+  // A read that meets a seal has its leader asked, and a new seal usually ends within milliseconds.
+  const bool newly_held = std::ranges::any_of(
+      held_since_, [this](const auto& held) { return now_ - held.second < settings_.poll; });
+  idle_pause_ = std::max(newly_held ? settings_.poll / 4 : settings_.poll, pause_min);
   return SendOrSettle();
 }
 

@@ -148,6 +148,14 @@ TEST_F(RelayTest, SealedKeyIsBlockedOnlyAfterASecond) {
   EXPECT_EQ(Read<Settle>(rows).blocks.at(0).row.seq, 1);
 }
 
+TEST_F(RelayTest, NewSealShortensTheIdlePauseForOneInterval) {
+  std::vector<Message> rows = Rows("a");
+  rows[0].sealed_by = "g";
+  EXPECT_EQ(4 * Read<Sleep>(rows).pause, Milliseconds(50));
+  now_ += Milliseconds(50);
+  EXPECT_EQ(Read<Sleep>(rows).pause, Milliseconds(50));
+}
+
 TEST_F(RelayTest, SlowEmptyReadsAreSpacedOut) {
   Expect<ReadRows>(Woken{});
   now_ += Milliseconds(200);
