@@ -7,6 +7,8 @@
 #include <utility>
 #include <vector>
 
+#include "outbox/core/message.h"
+
 namespace assent::outbox {
 
 // The most rows that a statement prunes, cancels or inserts. Available as {batch}.
@@ -26,6 +28,10 @@ struct Dialect {
   std::string_view limit_claim;    // Makes the server end the session of a frozen agent.
   std::string_view returning_seq;  // Ends an INSERT. If it is empty, select_seq follows.
   std::string_view select_seq;
+
+  // Returns a cheaper form of delete_rows, which waits if one of the rows is locked, and deletes
+  // nothing if the destination has blocks. May be null.
+  std::string (*delete_directly)(std::string_view destination, const std::vector<RowId>& rows);
 
   // None of these reads or waits for a row that it does not change.
   std::string_view select_payloads;  // $1: destination. $2: RowList. Returns id and payload.

@@ -34,11 +34,13 @@ constexpr std::string_view kSealOfRow = "(SELECT s.gtrid FROM #seals s WHERE s.t
 constexpr std::string_view kOfDestination =
     " FROM #outbox o {by_destination} WHERE o.destination = $1";
 
-// A column of the block of the row's lane, or NULL.
+// A column of the block of the row's lane, or NULL. EXISTS runs once for the statement, and usually
+// saves a lookup for each row.
 std::string OfBlock(std::string_view column, std::string_view condition) {
-  return Concat({"(SELECT b.", column,
+  return Concat({"CASE WHEN EXISTS (SELECT 1 FROM #blocks WHERE destination = $1) THEN (SELECT b.",
+                 column,
                  " FROM #blocks b WHERE b.destination = o.destination AND b.lane = {lane} AND ",
-                 condition, ")"});
+                 condition, ") END"});
 }
 
 std::string ReasonOfRow() { return OfBlock("reason", "b.id = o.id"); }
@@ -223,7 +225,7 @@ Result<std::vector<Listed>> MessageQueries::List(const std::string& destination,
 Result<std::optional<Listed>> MessageQueries::Find(const std::string& destination, int64_t seq) {
   auto rows = runner_.Query(
       "reading a message",
-      Concat({ListedColumns("o.headers, o.payload"), kOfDestination, " AND o.seq = $2"}),
+      Concat({ListedColumns("o.headers, {payload}"), kOfDestination, " AND o.seq = $2"}),
       {destination, seq});
   if (!rows.ok()) return rows.status();
   if (rows->empty()) return std::optional<Listed>();

@@ -1,5 +1,6 @@
 // An UPDATE or DELETE waits for every locked row that it scans. So a derived table locks the rows
 // with SKIP LOCKED, and STRAIGHT_JOIN then finds them by their primary key.
+#include "adapters/common/xid.h"
 #include "base/concat.h"
 #include "outbox/store/dialect.h"
 
@@ -14,6 +15,22 @@ std::string OnDuplicateKey(std::string_view /*key*/, const std::vector<std::stri
   return " ON DUPLICATE KEY UPDATE " + assignments;
 }
 
+// With literals, the forced index is read only at these numbers.
+std::string DeleteDirectly(std::string_view destination, const std::vector<RowId>& rows) {
+  std::string numbers;
+  std::string pairs;
+  for (const RowId& row : rows) {
+    const std::string_view comma = numbers.empty() ? "" : ",";
+    const std::string number = std::to_string(row.seq);
+    numbers += Concat({comma, number});
+    pairs += Concat({comma, "(", number, ",X'", adapters::Hex(row.id), "')"});
+  }
+  const std::string of_destination = Concat({"destination = X'", adapters::Hex(destination), "'"});
+  return Concat({"DELETE o FROM #outbox o FORCE INDEX (PRIMARY) WHERE seq IN (", numbers,
+                 ") AND (seq, id) IN (", pairs, ") AND ", of_destination,
+                 " AND NOT EXISTS (SELECT 1 FROM #blocks b WHERE b.", of_destination, ")"});
+}
+
 }  // namespace
 
 const Dialect& MysqlDialect() {
@@ -25,7 +42,9 @@ const Dialect& MysqlDialect() {
                     {"by_destination", "FORCE INDEX (by_destination)"},
                     {"lane", "COALESCE(o.msg_key, o.id)"},
                     // InnoDB loads every column that a query names, even if CASE then discards it.
-                    {"payload", "(SELECT p.payload FROM #outbox p WHERE p.seq = o.seq)"},
+                    {"payload",
+                     "COALESCE(o.short_payload,"
+                     " (SELECT p.payload FROM #outbox p WHERE p.seq = o.seq))"},
                     // MySQL refuses a locking clause in the query that names JSON_TABLE.
                     {"listed_rows",
                      "(SELECT seq, id FROM JSON_TABLE($2, '$[*]'"
@@ -41,7 +60,8 @@ const Dialect& MysqlDialect() {
       .limit_claim = "SET SESSION wait_timeout = 120",
       .returning_seq = "",
       .select_seq = "SELECT LAST_INSERT_ID()",
-      .select_payloads = "SELECT r.id, r.payload FROM {listed_rows}",
+      .delete_directly = DeleteDirectly,
+      .select_payloads = "SELECT r.id, COALESCE(r.short_payload, r.payload) FROM {listed_rows}",
       // The LIMIT prevents the derived table from being merged.
       .delete_rows =
           "DELETE o, b FROM (SELECT r.seq FROM {listed_rows} LIMIT 4294967295"

@@ -37,6 +37,7 @@ const Dialect& PostgresDialect() {
           " WHERE name = 'idle_session_timeout'",
       .returning_seq = " RETURNING seq",
       .select_seq = "",
+      .delete_directly = nullptr,
       .select_payloads =
           "SELECT j.id, (SELECT payload FROM #outbox o"
           " WHERE o.destination = $1 AND o.seq = j.seq AND o.id = j.id)"
@@ -47,7 +48,8 @@ const Dialect& PostgresDialect() {
           " FOR UPDATE SKIP LOCKED) FROM json_to_recordset($2) j(seq int8, id text)))"
           " RETURNING id, {lane} AS lane)"
           " DELETE FROM #blocks WHERE ctid = ANY(ARRAY(SELECT (SELECT ctid FROM #blocks b"
-          " WHERE b.destination = $1 AND b.lane = d.lane AND b.id = d.id) FROM deleted d))",
+          " WHERE b.destination = $1 AND b.lane = d.lane AND b.id = d.id) FROM deleted d"
+          " WHERE EXISTS (SELECT FROM #blocks WHERE destination = $1)))",
       .delete_seals =
           "DELETE FROM #seals WHERE token = ANY(ARRAY(SELECT json_array_elements_text($1)))",
       .prune_keys =

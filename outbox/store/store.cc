@@ -15,6 +15,8 @@ namespace {
 
 constexpr size_t kStoredNameBytesMax = 64;
 constexpr size_t kStoredReasonBytesMax = 1024;
+// Fewer rows gain too little from Dialect::delete_directly.
+constexpr size_t kDirectRowsMin = 100;
 // Any unlocked key row could be deleted, but updating one is cheaper than inserting it again.
 constexpr Milliseconds kKeyRowRetention = std::chrono::minutes(1);
 
@@ -69,8 +71,14 @@ class SqlStore final : public Store {
 
   Status Delete(const std::string& destination, const std::vector<RowId>& rows) override {
     if (rows.empty()) return Ok();
-    return runner_.Change("deleting messages", dialect_.delete_rows, {destination, RowList(rows)})
-        .status();
+    constexpr std::string_view kWhat = "deleting messages";
+    if (dialect_.delete_directly != nullptr && rows.size() >= kDirectRowsMin &&
+        rows.size() <= kBatchRows) {
+      // After any other result, such as a lock timeout, the general statement decides.
+      const auto deleted = runner_.Change(kWhat, dialect_.delete_directly(destination, rows));
+      if (deleted.ok() && *deleted == std::ssize(rows)) return Ok();
+    }
+    return runner_.Change(kWhat, dialect_.delete_rows, {destination, RowList(rows)}).status();
   }
 
   Status AddBlocks(const std::string& destination, const std::vector<Block>& blocks) override {

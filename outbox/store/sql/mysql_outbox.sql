@@ -20,7 +20,9 @@ CREATE TABLE IF NOT EXISTS assent_outbox (
   action VARBINARY(64) NOT NULL,
   msg_key VARBINARY(255),
   headers BLOB NOT NULL, -- One line "name:value" for each.
-  payload LONGBLOB NOT NULL,
+  -- One of these is set. The relay reads short_payload with the row, and payload by a lookup.
+  short_payload VARBINARY(4096),
+  payload LONGBLOB,
   KEY by_destination (destination, seq),
   KEY by_operation (operation, seq)
 ) ENGINE=InnoDB ROW_FORMAT=DYNAMIC;
@@ -145,10 +147,11 @@ BEGIN
     SIGNAL SQLSTATE '22001' SET MESSAGE_TEXT = problem;
   END IF;
   SET @assent_token = COALESCE(@assent_token, message_id);
-  INSERT INTO assent_outbox
-    (created_ms, payload_bytes, destination, id, token, operation, action, msg_key, headers, payload)
+  INSERT INTO assent_outbox (created_ms, payload_bytes, destination, id, token, operation, action,
+    msg_key, headers, short_payload, payload)
   VALUES (now_ms, LENGTH(body), to_destination, message_id, @assent_token, 'message', '',
-    message_key, header_lines, body);
+    message_key, header_lines,
+    IF(LENGTH(body) <= 4096, body, NULL), IF(LENGTH(body) > 4096, body, NULL));
   SET @assent_message_id = CONVERT(message_id USING ascii);
   DO LAST_INSERT_ID(callers_insert_id);
 END;

@@ -27,6 +27,50 @@ TEST_P(Outbox, DeleteMatchesTheDestinationTheNumberAndTheId) {
   EXPECT_THAT(Payloads(), ElementsAre("a", "b"));
 }
 
+TEST_P(Outbox, ALargeDeletionFollowsTheSameRules) {
+  const auto fill = [this] {
+    app_->Run(
+        "INSERT INTO #outbox (created_ms, payload_bytes, destination, id, token, operation,"
+        " action, headers, payload) SELECT 0, 1, 'events', CONCAT('''', n), 't', 'message', '',"
+        " '', 'p' FROM " +
+        Numbers(200));
+    std::vector<RowId> rows;
+    for (const Message& message : Read()) rows.push_back(message.row);
+    return rows;
+  };
+  const auto lock_waits = [this]() -> int64_t {
+    if (postgres()) return 0;  // Uncommitted rows never cause a wait there.
+    const auto answer = Must(resource_->OpenSqlSession())
+                            ->Run("SHOW GLOBAL STATUS LIKE 'Innodb_row_lock_waits'", {});
+    return IntegerOf(std::get<adapters::ResultSet>(answer).rows.at(0).at(1));
+  };
+  std::vector<RowId> rows = fill();
+  Branch neighbor(*resource_, {});
+  neighbor.Execute(PublishStatement("k", "prepared"));
+  neighbor.Prepare();
+  const int64_t waits = lock_waits();
+  Must(store_->Delete("other", rows));
+  EXPECT_EQ(Read().size(), 200u);
+  std::swap(rows[0].id, rows[1].id);
+  Must(store_->Delete("events", rows));
+  EXPECT_EQ(Read().size(), 2u);
+  EXPECT_EQ(lock_waits(), waits);
+
+  rows = fill();
+  Must(store_->AddBlocks("events", {BlockOf(Read().at(0), {})}));
+  Must(store_->Delete("events", rows));
+  EXPECT_THAT(Read(), IsEmpty());
+  EXPECT_EQ(app_->Run("SELECT COUNT(*) FROM #blocks"), "0");
+
+  rows = fill();
+  app_->Run("BEGIN");
+  app_->Run("SELECT 1 FROM #outbox WHERE seq = $1 FOR UPDATE", {rows[7].seq});
+  Must(store_->Delete("events", rows));
+  app_->Run("ROLLBACK");
+  ASSERT_EQ(Read().size(), 1u);
+  EXPECT_EQ(Read().at(0).row, rows[7]);
+}
+
 TEST_P(Outbox, ReadReturnsAPrefixWithinItsByteBudget) {
   Strings sent = {"small"};
   for (char c = 'a'; c < 'f'; ++c) sent.emplace_back(1'500'000, c);
@@ -47,6 +91,22 @@ TEST_P(Outbox, ReadReturnsAPrefixWithinItsByteBudget) {
   Must(store_->Register({.name = "events", .message_bytes_max = 6 << 20}));
   app_->Send("k", std::string(5 << 20, 'x'));
   EXPECT_EQ(Read().at(0).payload.size(), 5u << 20);
+}
+
+TEST_P(Outbox, ShortAndLongPayloadsAreReadInEveryWay) {
+  Strings sent;
+  for (const size_t bytes : {0u, 4096u, 4097u, 9000u}) {
+    app_->Send("k", Bytes{sent.emplace_back(bytes, '\xff')});
+  }
+  // The larger limit leaves each row so few bytes that the payloads are fetched separately.
+  for (const size_t limit : {10u, 10'000u}) {
+    const std::vector<Message> messages = Read("events", limit);
+    ASSERT_EQ(messages.size(), sent.size());
+    for (size_t i = 0; i < sent.size(); ++i) {
+      EXPECT_EQ(messages[i].payload, sent[i]);
+      EXPECT_EQ(Must(store_->Find("events", messages[i].row.seq)).value().message.payload, sent[i]);
+    }
+  }
 }
 
 TEST_P(Outbox, ABlockHidesItsLaneUntilItExpires) {
