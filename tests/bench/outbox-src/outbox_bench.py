@@ -1,53 +1,90 @@
 """The measurements of tests/bench/outbox."""
 import argparse
+import math
 import os
 import random
 import socket
 import statistics
 import subprocess
 import time
-from contextlib import ExitStack, closing
+from concurrent.futures import Future, ThreadPoolExecutor
+from contextlib import ExitStack, closing, contextmanager
 from pathlib import Path
-from typing import Any, Callable, Dict, List, Sequence, Tuple
+from typing import Any, Callable, Dict, Iterator, List, Sequence, Tuple
 
 from address import HOST
-from brokers import Kafka
+from brokers import PASSWORD, USER, Kafka, RabbitMq
 from cluster import wait_until
 from outbox_cluster import OutboxCluster
 from outbox_databases import BOTH, MY, PG, Database, journal_sql, start_databases
 from outbox_webhook import Request, Response, Webhook
+from servers import Mariadb
 from testbed import unique
 
 _LOOP = str(Path(os.environ["ASSENT_BIN"]) / "assent-outbox-loop")
 _KEYS, _PAYLOAD_BYTES = 1000, 200
+_UNTIMED = 1000  # The first messages of a round, which include the time to start and to connect.
 
 
-def fill(database: Database, destination: str, count: int) -> None:
-    """Much faster than assent_publish, with the same rows."""
+def fill(database: Database, destination: str, count: int) -> range:
+    """Much faster than assent_publish, with like rows. Returns their sequence numbers."""
     columns = ("created_ms, payload_bytes, destination, id, token, operation, action, headers, "
-               "msg_key, payload")
+               f"msg_key, {'payload' if database.resource == PG else 'short_payload'}")
     start = f"{int(1000 * time.time())}, {_PAYLOAD_BYTES}, '{destination}'"
     if database.resource == PG:
-        rows = (f"gen_random_uuid(), 't', 'message', '', '', (n % {_KEYS})::text::bytea, "
+        rows = (f"gen_random_uuid(), n, 'message', '', '', (n % {_KEYS})::text::bytea, "
                 f"repeat('x', {_PAYLOAD_BYTES})::bytea FROM generate_series(1, {count}) n")
     else:
-        rows = (f"UUID(), 't', 'message', '', '', seq % {_KEYS}, REPEAT('x', {_PAYLOAD_BYTES}) "
+        rows = (f"UUID(), seq, 'message', '', '', seq % {_KEYS}, REPEAT('x', {_PAYLOAD_BYTES}) "
                 f"FROM seq_1_to_{count}")
     insert = f"INSERT INTO {database.tables}outbox ({columns}) SELECT {start}, {rows}"
     tidy = ["VACUUM ANALYZE assent_messages.outbox"] if database.resource == PG else []
     database.server.run(insert, *tidy)
+    (first, last), = database.server.run(f"SELECT MIN(seq), MAX(seq) FROM {database.tables}outbox "
+                                         f"WHERE destination = '{destination}'")
+    assert last - first + 1 == count
+    return range(first, last + 1)
+
+
+def wait_for_deletion(database: Database, destination: str, seq: int) -> float:
+    """Returns the time at which the row was found missing."""
+    def pending(cursor: Any) -> bool:
+        cursor.execute(f"SELECT 1 FROM {database.tables}outbox "
+                       f"WHERE destination = '{destination}' AND seq = {seq}")
+        return bool(cursor.fetchall())
+
+    deadline = time.monotonic() + 600
+    while database.transact(pending):
+        assert time.monotonic() < deadline, f"the delivery to {destination} has stalled"
+        time.sleep(0.02)
+    return time.monotonic()
+
+
+def deletion_rate(database: Database, destination: str, rows: range) -> float:
+    began = wait_for_deletion(database, destination, rows[_UNTIMED - 1])
+    return (len(rows) - _UNTIMED) / (wait_for_deletion(database, destination, rows[-1]) - began)
+
+
+class DefaultSizedMariadb(Mariadb):
+    """Tests shrink the buffer pool and the redo log. These are MariaDB's default sizes."""
+
+    def start(self, *command: str, wrapper: Sequence[str] = ()) -> None:
+        super().start(*command, "--innodb-buffer-pool-size=128M", "--innodb-log-file-size=96M",
+                      wrapper=wrapper)
 
 
 class Bench:
     def __init__(self, cleanup: ExitStack) -> None:
         self._arrived: Dict[bytes, float] = {}
-        self._databases = start_databases(cleanup)
+        self._databases = start_databases(cleanup, DefaultSizedMariadb)
         kafka = cleanup.enter_context(Kafka())
         kafka.create_topic("events")
+        rabbitmq = cleanup.enter_context(RabbitMq())
+        rabbitmq.create_queue("events", exchange="events")
         self._timer = cleanup.enter_context(closing(Webhook(self._note_arrival)))
         self.bed = bed = OutboxCluster(self._databases, finish_grace_ms=2000)
         self._addresses = {"webhook": f"http://{self._start_sink(cleanup)}/",
-                           "kafka": kafka.address}
+                           "kafka": kafka.address, "rabbitmq": rabbitmq.url}
         timer_secret = bed.write_secret("timer", self._timer.secret)
         for resource, database in self._databases.items():
             # The gate is a relay in Python, which would limit the rate.
@@ -57,6 +94,9 @@ class Bench:
             bed.add_webhook(resource, "timed", url=self._timer.url, secret_file=timer_secret)
             bed.add_table("destination", resource, name="kafka", kind="kafka",
                           brokers=[kafka.address], topic="events")
+            bed.add_table("destination", resource, name="rabbitmq", kind="rabbitmq",
+                          url=rabbitmq.url, exchange="events", user=USER,
+                          secret_file=bed.write_secret("rabbitmq", PASSWORD))
         cleanup.enter_context(bed)
         bed.install()
         self._client = bed.application()
@@ -79,27 +119,25 @@ class Bench:
 
     def bare_rate(self, resource: str, kind: str, count: int) -> float:
         database = self._databases[resource]
-        fill(database, "bare", count)
-        return count / float(subprocess.check_output(
-            [_LOOP, database.server.kind, str(database.server.port), kind, self._addresses[kind],
-             self.bed.webhook.secret]))
+        rows = fill(database, "bare", _UNTIMED + count)
+        secret = PASSWORD if kind == "rabbitmq" else self.bed.webhook.secret
+        with subprocess.Popen([_LOOP, database.server.kind, str(database.server.port), kind,
+                               self._addresses[kind], secret]):
+            return deletion_rate(database, "bare", rows)
+
+    @contextmanager
+    def _relaying(self, resource: str, kind: str, count: int) -> Iterator["Future[float]"]:
+        """The relay delivers a backlog during the block. Yields its rate."""
+        self._control("pause", resource, kind)
+        rows = fill(self._databases[resource], kind, _UNTIMED + count)
+        with ThreadPoolExecutor() as pool:
+            rate = pool.submit(deletion_rate, self._databases[resource], kind, rows)
+            self._control("resume", resource, kind)
+            yield rate
 
     def relay_rate(self, resource: str, kind: str, count: int) -> float:
-        database = self._databases[resource]
-        self._control("pause", resource, kind)
-        fill(database, kind, count)
-        of_kind = f"FROM {database.tables}outbox WHERE destination = '{kind}'"
-        last = database.server.value(f"SELECT MAX(seq) {of_kind}")
-
-        def pending(cursor: Any) -> bool:
-            cursor.execute(f"SELECT 1 {of_kind} AND seq = {last}")
-            return bool(cursor.fetchall())
-
-        began = time.monotonic()  # The command's own time counts against the relay.
-        self._control("resume", resource, kind)
-        while database.transact(pending):
-            time.sleep(0.02)
-        return count / (time.monotonic() - began)
+        with self._relaying(resource, kind, count) as rate:
+            return rate.result()
 
     def _commit_locally(self, resource: str, sql: str) -> None:
         with self._own[resource].cursor() as cursor:
@@ -125,20 +163,18 @@ class Bench:
                                       lambda: self._arrived.get(text.encode())) - committed)
         return 1000 * statistics.median(seconds)
 
-    def memory_mib(self, resource: str) -> float:
+    def _memory_mib(self, resource: str, field: str) -> float:
         status = Path(f"/proc/{self.bed.agents[resource].pid}/status").read_text()
-        return int(status.partition("VmRSS:")[2].split()[0]) / 1024
+        return int(status.partition(f"{field}:")[2].split()[0]) / 1024
 
     def backlog(self, resource: str, count: int) -> Tuple[float, ...]:
-        """Memory before and while the backlog is delivered, and another destination's p50."""
-        before = self.memory_mib(resource)
-        self._control("pause", resource, "webhook")
-        fill(self._databases[resource], "webhook", count)
-        self._control("resume", resource, "webhook")
-        latency = self.latency_ms(resource, distributed=False, samples=100)
-        during = self.memory_mib(resource)
-        self._control("pause", resource, "webhook")
-        return before, during, latency, count - self._databases[resource].count("outbox")
+        """Memory before and at its peak, another destination's p50 meanwhile, and the rate."""
+        before = self._memory_mib(resource, "VmRSS")
+        with self._relaying(resource, "kafka", count) as rate:
+            latency = self.latency_ms(resource, distributed=False)
+            if rate.done():  # The backlog was too small to last for the measurement.
+                latency = math.nan
+        return before, self._memory_mib(resource, "VmHWM"), latency, rate.result()
 
 
 def print_table(header: Sequence[str], rows: Sequence[Sequence[str]]) -> None:
@@ -160,6 +196,7 @@ def main() -> None:
     parser.add_argument("--messages", type=int, default=30_000)
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--backlog", type=int, default=1_000_000)
+    parser.add_argument("--kinds", default="webhook,kafka,rabbitmq")
     options = parser.parse_args()
     names = {PG: "PostgreSQL", MY: "MariaDB"}
     with ExitStack() as cleanup:
@@ -167,12 +204,12 @@ def main() -> None:
         print_table(["Database", "Destination", "Bare loop, per second", "Relay", "Ratio"], [
             [names[resource], kind,
              *compare_rates(bench, resource, kind, options.messages, options.rounds)]
-            for resource in BOTH for kind in ("webhook", "kafka")])
+            for resource in BOTH for kind in options.kinds.split(",")])
         print_table(["Database", "Local commit, p50 ms", "Distributed commit, p50 ms"], [
             [names[resource], *(f"{bench.latency_ms(resource, one):.0f}" for one in (False, True))]
             for resource in BOTH])
-        print_table(["Database", "Agent's MiB before", "During the backlog",
-                     "Other destination, p50 ms", "Delivered meanwhile"], [
+        print_table(["Database", "Agent's MiB before", "Peak MiB", "Other destination, p50 ms",
+                     "Backlog delivered, per second"], [
             [names[resource], *(f"{one:.0f}" for one in bench.backlog(resource, options.backlog))]
             for resource in BOTH])
 

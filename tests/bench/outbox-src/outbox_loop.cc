@@ -2,12 +2,11 @@
 //
 //   assent-outbox-loop sink PORT
 //       An HTTP server that accepts every POST.
-//   assent-outbox-loop KIND PORT webhook|kafka ADDRESS SECRET
+//   assent-outbox-loop KIND PORT webhook|kafka|rabbitmq ADDRESS SECRET
 //       The relay's baseline: selects, sends and deletes the rows of the destination "bare",
-//       without keys, seals or blocks. Prints the seconds that it took.
+//       without keys, seals or blocks.
 #include <httplib.h>
 
-#include <chrono>
 #include <iostream>
 #include <string>
 #include <vector>
@@ -33,12 +32,13 @@ std::string TextOf(adapters::Value& value) {
   return std::move(bytes != nullptr ? bytes->value : std::get<std::string>(value));
 }
 
-Status Drain(adapters::SqlSession& session, const std::string& table,
-             outbox::Destination& destination) {
+Status Drain(adapters::SqlSession& session, bool postgres, outbox::Destination& destination) {
+  const std::string table = postgres ? "assent_messages.outbox" : "assent_outbox";
+  const std::string payload = postgres ? "payload" : "short_payload";
   const std::string rows = " FROM " + table + " WHERE destination = 'bare'";
   while (true) {
     auto read =
-        session.Run("SELECT seq, id, msg_key, payload" + rows + " ORDER BY seq LIMIT 500", {});
+        session.Run("SELECT seq, id, msg_key, " + payload + rows + " ORDER BY seq LIMIT 500", {});
     if (const auto* error = std::get_if<adapters::WorkError>(&read)) return Internal(error->detail);
     std::vector<outbox::Message> messages;
     std::string numbers;
@@ -80,16 +80,11 @@ Status RunLoop(const std::vector<std::string>& args) {
     settings.url = args[3];
     settings.secret = args[4];
   }
-  const auto destination = outbox::MakeDestination(settings);
-  const outbox::Message first{.row = {0, "connect"}};
-  destination->Send({&first});  // The relay has connected too.
-  const auto began = std::chrono::steady_clock::now();
-  const Status drained =
-      Drain(**session, args[0] == "postgresql" ? "assent_messages.outbox" : "assent_outbox",
-            *destination);
-  std::cout << std::chrono::duration<double>(std::chrono::steady_clock::now() - began).count()
-            << "\n";
-  return drained;
+  if (settings.kind == "rabbitmq") {
+    settings.user = "assent";
+    settings.exchange = "events";
+  }
+  return Drain(**session, args[0] == "postgresql", *outbox::MakeDestination(settings));
 }
 
 }  // namespace

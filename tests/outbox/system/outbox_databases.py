@@ -8,7 +8,7 @@ import threading
 import time
 from collections import defaultdict
 from contextlib import ExitStack, closing, suppress
-from typing import Any, Callable, Dict, List, Optional, TypeVar
+from typing import Any, Callable, Dict, List, Optional, Type, TypeVar
 
 import psycopg2
 import pymysql
@@ -196,9 +196,9 @@ class PostgresqlDatabase(Database):
                 "-U", "privileged", "bank"]
 
 
-def start_databases(cleanup: ExitStack) -> Dict[str, Database]:
+def start_databases(cleanup: ExitStack, mariadb: Type[Mariadb] = Mariadb) -> Dict[str, Database]:
     return {PG: PostgresqlDatabase(cleanup, PG, _RoomyPostgresql(cleanup)),
-            MY: Database(cleanup, MY, Mariadb(cleanup))}
+            MY: Database(cleanup, MY, mariadb(cleanup))}
 
 
 @functools.lru_cache(maxsize=None)
