@@ -33,13 +33,14 @@ def _delay_commits(database: Database, seconds: float) -> None:
 def draw_faults(dice: random.Random, bed: OutboxCluster, subscriptions: Sequence[Subscription],
                 rounds: int) -> List[Fault]:
     """Each round kills every agent, database and broker, the leader, and all coordinators. The
-    switchover is first, because its new replica replays everything that came before."""
+    switchovers are first, because a new replica replays everything that came before. A single
+    round switches only one database over."""
     def pause() -> float:
         return dice.uniform(0.2, 1.5)
 
     databases = list(bed.databases.values())
-    switched = dice.choice(databases)
-    faults = [Fault("switchover", switched.resource, switched.switch_over)]
+    switched = databases[::-1] if rounds > 1 else [dice.choice(databases)]  # MySQL replays slowest.
+    faults = [Fault("switchover", one.resource, one.switch_over) for one in switched]
     for _ in range(rounds):
         round = [
             Fault("coordinator kill", "the leader", lambda: _kill([bed.leader()], 0.5)),
@@ -47,7 +48,7 @@ def draw_faults(dice: random.Random, bed: OutboxCluster, subscriptions: Sequence
             *(Fault("agent kill", agent.name, partial(_kill, [agent], pause()))
               for agents in bed.agents_of.values() for agent in agents),
             *(Fault("database kill", one.resource, one.crash) for one in databases),
-            *(Fault("commit delay", one.resource, partial(_delay_commits, one, 0.5 + pause()))
+            *(Fault("commit delay", one.resource, partial(_delay_commits, one, 1 + pause()))
               for one in databases),
             *(Fault("broker kill", one.name, one.crash_broker) for one in subscriptions)]
         dice.shuffle(round)

@@ -46,7 +46,7 @@ class Subscription:
         self._follower.result()
 
     def _follow(self) -> None:
-        while not self._stopped.wait(0.1):
+        while not self._stopped.wait(0.25):
             self._consume()
         self._consume()
 

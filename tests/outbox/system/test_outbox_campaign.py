@@ -51,6 +51,8 @@ class Campaign(unittest.TestCase):
         for agents in bed.agents_of.values():
             for agent in agents:
                 agent.options["lock_timeout_ms"] = 1000 * LOCK_SECONDS
+                # Every poll passes a gate in this process, where it competes with the load.
+                agent.options["outbox_poll_ms"] = 250 if os.getenv("OUTBOX_BROKERS") else 50
         self.subscriptions = subscribe(bed) if os.getenv("OUTBOX_BROKERS") else []
         self.enterContext(bed).install()
         bed.wait_for_agents(*databases, *map(service_of, databases))
@@ -68,7 +70,8 @@ class Campaign(unittest.TestCase):
                              max(1, MESSAGES // _MESSAGES_PER_ROUND))
         with Load(self.bed, ["events", *(one.name for one in self.subscriptions)], SEED) as load:
             for number, fault in enumerate(faults, 1):
-                self.wait_for_share(load, number / (len(faults) + 1))
+                early = fault.kind == "switchover"  # Its replica must not have much to replay.
+                self.wait_for_share(load, 0 if early else number / (len(faults) + 1))
                 print(f"\n{time.monotonic() - began:.0f} s, {load.messages} messages: "
                       f"{fault.kind} of {fault.victim}", end="", flush=True)
                 if fault.kind == "broker kill":  # A full load would starve the broker's start.
@@ -122,7 +125,7 @@ class Campaign(unittest.TestCase):
                       *check_messages(plans, journals, messages),
                       *check_tries(plans, journals, calls),
                       *check_effects(messages + calls, effects)]
-        say(f"faults: {counted(Counter(one.kind for one in faults))} of {faults[0].victim}")
+        say(f"faults: {counted(Counter(one.kind for one in faults))}")
         say(f"{len(plans) - len(committed)} transactions aborted, and {len(committed)} committed: "
             + counted(Counter(one.way for one in committed)))
         say(f"{len(sent)} messages and {duplicates} duplicates; to "
