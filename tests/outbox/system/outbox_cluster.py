@@ -27,13 +27,14 @@ class OutboxCluster(Testbed):
     """Empties the databases. Until `install`, they have no outbox."""
 
     def __init__(self, databases: Mapping[str, Database], *, agents_each: int = 1,
-                 agent_may_install: bool = True, **options: Any) -> None:
+                 agent_may_install: bool = True, tls: bool = False, **options: Any) -> None:
         for database in databases.values():
             database.reset(agent_may_install)
         self.databases = databases
         self._agents_each = agents_each
         options.setdefault("finish_grace_ms", LONG_MS)
-        super().__init__(tls=False, three_phase=True, **options)
+        self.admin = "root" if tls else ""
+        super().__init__(tls=tls, three_phase=True, **options)
         self.consumer, self.service = Consumer(databases), Service(databases)
         self.webhook = self.enter_context(closing(Webhook(self._serve)))
         self.callback(self._keep_logs)
@@ -100,7 +101,7 @@ class OutboxCluster(Testbed):
 
     def install(self) -> None:
         for resource in self.databases:
-            self.ctl("", "resource", "init", resource, "--outbox", "--inbox")
+            self.ctl(self.admin, "resource", "init", resource, "--outbox", "--inbox")
 
     def wait_for_agents(self, *resources: str) -> None:
         """Until the leader knows all agents of these resources or services."""
@@ -132,10 +133,12 @@ class OutboxCluster(Testbed):
 
     def client_of(self, agents: Dict[str, Any],
                   patience: assent.Patience = PATIENCE) -> assent.Client:
-        return assent.Client(self.addresses, agents=agents, patience=patience)
+        tls = self.certificate("shop") if self.tls else None
+        return assent.Client(self.addresses, agents=agents, patience=patience, tls=tls,
+                             agent_tls=tls)
 
     def report(self, *command: str, exits: Sequence[int] = (0, 3)) -> Any:
-        return self.ctl_json("", *command, exits=exits)
+        return self.ctl_json(self.admin, *command, exits=exits)
 
     def blocked(self, resource: str, destination: str = "events") -> List[Dict[str, Any]]:
         """The messages that the relay has blocked."""
