@@ -33,10 +33,16 @@ class Publish(SharedClusterCase):
                              (id, "a%20b%2F%C3%BC", "shop"))
             self.assertIsNone(self.arrival(self.publish(resource, None)).key)
 
-    def test_local_transactions_need_no_coordinator(self) -> None:
+    def stop_coordinator(self) -> None:
+        # An earlier test may have left a seal, which can't be removed without a leader.
+        for resource in BOTH:
+            self.wait_until_drained(resource)
         self.bed.node.stop()
         self.addCleanup(self.bed.wait_until_ready)
         self.addCleanup(self.bed.node.start)
+
+    def test_local_transactions_need_no_coordinator(self) -> None:
+        self.stop_coordinator()
         for resource in BOTH:
             key = unique()
             entries = [self.publish(resource, key) for _ in range(5)]
@@ -44,9 +50,7 @@ class Publish(SharedClusterCase):
             self.assertEqual(self.first_deliveries(key), entries)
 
     def test_an_agent_that_starts_without_a_coordinator_delivers(self) -> None:
-        self.bed.node.stop()
-        self.addCleanup(self.bed.wait_until_ready)
-        self.addCleanup(self.bed.node.start)
+        self.stop_coordinator()
         for resource, agent in self.bed.agents.items():
             agent.stop()
             entry = self.publish(resource, "key")
