@@ -129,7 +129,7 @@ class MysqlResourceManager final : public ResourceManager {
   Result<checkup::Check> MakeTables() override {
     if (!options_.witness) {
       return checkup::Check{
-          .level = checkup::Level::kProblem,
+          .level = checkup::Level::kAdvice,
           .name = "witness",
           .found = "the resource does not set `witness = true`, so no witness table was created",
           .remedy =

@@ -101,6 +101,9 @@ Status PostgresOrderGuard::Install() {
        " bool NOT NULL); GRANT USAGE ON SCHEMA assent_guard TO PUBLIC; GRANT SELECT, INSERT ON ",
        kPostgresOrderTable, " TO PUBLIC"});
   Status status = Run(sql).status();
+  if (status.ok()) return status;
+  // IF NOT EXISTS fails with a unique violation if another agent creates the object concurrently.
+  if (const Result<bool> installed = IsInstalled(); installed.ok() && *installed) return Ok();
   if (status.code() != Code::kFailedPrecondition) return status;
   return FailedPrecondition(
       Concat({status.message(), "; as an administrator, run: ", sql, "; GRANT DELETE ON ",

@@ -282,7 +282,7 @@ TEST_P(MysqlWitness, AnOperatorHearsWhetherTheTableIsThere) {
 
   const auto unwanted = MakeMysql(Options())->MakeTables();
   ASSERT_TRUE(unwanted.ok()) << unwanted.status().ToString();
-  EXPECT_EQ(unwanted->level, checkup::Level::kProblem);
+  EXPECT_EQ(unwanted->level, checkup::Level::kAdvice);
   EXPECT_THAT(unwanted->remedy, HasSubstr("witness = true"));
 }
 
