@@ -30,4 +30,7 @@ inline constexpr std::string_view kInnodbOrderTable = "assent_commit_order";
 std::string InnodbOrderSql(const Gid& gid);
 void OrderOnInnodb(const Gid& gid, BranchStatements* to);
 
+// Whether the adapter refuses a serializable branch to a caller with only a read grant.
+inline bool OrderNeedsWriteGrant(const Kind& kind) { return kind.order_commit == OrderOnInnodb; }
+
 }  // namespace assent::adapters

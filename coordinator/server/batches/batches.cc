@@ -99,6 +99,12 @@ void Batches::Take(LinkId from, link::BatchPartDone& done) {
   Running& batch = found->second;
   BatchPart& part = batch.call.parts[batch.part];
   if (done.failure) {
+    // Without a write grant the branch was read-only, so this failure is recorded as a denial. A
+    // database's own permission error has a code.
+    const link::BranchFailure& failure = *done.failure;
+    if (failure.cause == link::Cause::kReadOnlyViolation ||
+        (failure.cause == link::Cause::kPermission && failure.code.empty()))
+      (void)batch.call.permit.CheckWrite(batch.branches[batch.part].resource);
     const uint32_t failed = done.failed_statement.value_or(UINT32_MAX);
     return Abort(
         gtrid,

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "adapters/common/branch_statements.h"
+#include "adapters/common/commit_order.h"
 #include "adapters/common/promotion.h"
 #include "link/isolation.h"
 #include "participant-agent/server/state/refusals.h"
@@ -40,7 +41,7 @@ std::optional<Answer<Gid>> Openings::ClaimSnapshot(const OpenAsked& asked) {
   if (it == openings_.end()) return std::nullopt;
   Opening& opening = it->second;
   if (!opening.answer.has_value()) return std::nullopt;
-  if (auto error = WhyNotOpener(asked.by.permit, opening.opener)) return *error;
+  if (auto error = WhyNotOpener(asked.by.permit, opening.opener.identity())) return *error;
   if (opening.claimed_by.empty()) opening.claimed_by = asked.open_id;
   if (opening.claimed_by == asked.open_id) return opening.answer->gid;
   return InvalidCall("a snapshot has one branch on resource " + asked.resource +
@@ -58,7 +59,7 @@ void Openings::On(OpenAsked& event) {
                               : KeyOf(event);
   if (auto it = openings_.find(key); it != openings_.end()) {
     Opening& known = it->second;
-    if (auto error = WhyNotOpener(event.by.permit, known.opener)) return refuse(*error);
+    if (auto error = WhyNotOpener(event.by.permit, known.opener.identity())) return refuse(*error);
     if (known.enlisting.has_value()) return refuse(KeyIsTaken("an Enlist"));
     if (known.digest != event.work.digest || known.options != options ||
         (!event.gid && known.resource->name() != event.resource)) {
@@ -99,7 +100,7 @@ void Openings::On(OpenAsked& event) {
   }
   Opening& opening = Add(key, event.gtrid, resource);
   opening.session = session;
-  opening.opener = event.by.permit.identity();
+  opening.opener = event.by.permit;
   opening.start = event.start;
   opening.options = options;
   opening.digest = event.work.digest;
@@ -117,7 +118,8 @@ void Openings::On(EnlistAsked& event) {
   auto refuse = [&](const CallError& error) { event.reply(error); };
   const std::string key = ToString(event.gtrid) + '/' + event.open_id;
   if (auto it = openings_.find(key); it != openings_.end()) {
-    if (auto error = WhyNotOpener(event.by.permit, it->second.opener)) return refuse(*error);
+    if (auto error = WhyNotOpener(event.by.permit, it->second.opener.identity()))
+      return refuse(*error);
     std::optional<Opening::Enlisting>& known = it->second.enlisting;
     if (!known.has_value()) return refuse(KeyIsTaken("an Open"));
     if (it->second.resource->name() != event.resource || known->again != event.again ||
@@ -147,7 +149,7 @@ void Openings::On(EnlistAsked& event) {
   }
   if (auto error = resource.WhyNoRoom()) return refuse(*error);
   Opening& opening = Add(key, event.gtrid, resource);
-  opening.opener = event.by.permit.identity();
+  opening.opener = event.by.permit;
   Opening::Enlisting enlisting{.app_held = std::move(event.app_held),
                                .again = std::move(event.again),
                                .role = std::move(event.role)};
@@ -361,10 +363,13 @@ void Openings::BeginWork(const Gid& gid, Opening& opening, Duration remaining) {
   branches_.Add(gid, *opening.resource, std::exchange(opening.session, nullptr), opening.key,
                 remaining);
   adapters::StartOptions start = opening.start;
+  // Only records the denial, also in report mode. The adapter refuses the branch.
+  if (start.ordered && start.read_only && adapters::OrderNeedsWriteGrant(opening.resource->kind()))
+    (void)opening.opener.CheckWrite(opening.resource->name());
   start.lock_timeout_is_cap = !start.lock_timeout.has_value();
   if (start.lock_timeout_is_cap) start.lock_timeout = options_.lock_timeout;
   branches_.Start({.gid = gid, .options = start, .work = std::exchange(opening.work, {})},
-                  opening.opener);
+                  opening.opener.identity());
 }
 
 void Openings::Enlisted(const Gid& gid, Opening& opening, Duration remaining) {

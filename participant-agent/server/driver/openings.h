@@ -53,7 +53,7 @@ class Openings {
     Work work;
     uint64_t digest = 0;                           // Of `work`, which moves to the branch.
     std::pair<adapters::Isolation, bool> options;  // The requested isolation and read_only.
-    access::IdentityPtr opener;
+    access::Permit opener;
     std::vector<Reply<OpenAnswer>> waiting;
     std::optional<OpenAnswer> answer;
     bool results_dropped = false;  // From `answer`, because they were large.
