@@ -1,8 +1,10 @@
 #include "ctl/policy_command.h"
 
 #include <algorithm>
+#include <thread>
 
 #include "base/access/policy_file.h"
+#include "base/access/revocations.h"
 #include "base/files/toml_text.h"
 #include "base/read_file.h"
 #include "base/visible.h"
@@ -20,6 +22,38 @@ int FailPolicy(const Status& status, const Io& io) {
   if (status.code() != Code::kUnimplemented) return io.Fail(status);
   return io.Fail(
       FailedPrecondition("this coordinator does not support access policies: upgrade it"));
+}
+
+// The new revocations that may match no certificate. The cluster has no list of certificates.
+std::vector<std::string> UnverifiedRevocations(const access::Policy& policy,
+                                               Connection& connection) {
+  if (policy.revoked_names.empty() && policy.revoked_serials.empty()) return {};
+  const auto reply = connection.GetPolicy(/*local=*/false);
+  const Result<access::Policy> parsed = access::ParsePolicy(reply.ok() ? reply->text() : "", "");
+  const access::Policy current = parsed.ok() ? *parsed : access::Policy();
+  std::vector<std::string> entries;
+  for (const std::string& name : access::UnmatchedRevocations(policy, current))
+    entries.push_back("name " + Visible(name));
+  for (const std::string& serial : policy.revoked_serials) {
+    if (!current.revoked_serials.contains(serial)) entries.push_back("serial number " + serial);
+  }
+  return entries;
+}
+
+// A starting cluster refuses a policy until it has a leader that has reached all servers. Applying
+// the same text twice changes nothing.
+Result<v1::ApplyPolicyReply> ApplyWithRetries(const v1::ApplyPolicyRequest& request,
+                                              std::chrono::milliseconds wait,
+                                              Connection& connection) {
+  const auto deadline = std::chrono::steady_clock::now() + wait;
+  while (true) {
+    Result<v1::ApplyPolicyReply> reply = connection.ApplyPolicy(request);
+    const Code code = reply.status().code();
+    const bool may_pass = code == Code::kUnavailable || code == Code::kDeadlineExceeded ||
+                          code == Code::kFailedPrecondition;
+    if (!may_pass || std::chrono::steady_clock::now() >= deadline) return reply;
+    std::this_thread::sleep_for(std::chrono::milliseconds(500));
+  }
 }
 
 int SubmitPolicy(bool dry_run, const PolicyArguments& arguments, const ConnectionOptions& options,
@@ -40,8 +74,13 @@ int SubmitPolicy(bool dry_run, const PolicyArguments& arguments, const Connectio
   request.set_dry_run(dry_run);
   request.set_force(arguments.force);
   request.set_reason(arguments.reason);
-  const auto reply = connection->ApplyPolicy(request);
+  const std::vector<std::string> unverified = UnverifiedRevocations(*policy, *connection);
+  const auto reply = ApplyWithRetries(request, arguments.wait, *connection);
   if (!reply.ok()) return FailPolicy(reply.status(), io);
+  for (const std::string& entry : unverified) {
+    io.err << "assentctl: warning: the cluster cannot verify that a certificate has the revoked "
+           << entry << "; compare it with `assentctl certs show`\n";
+  }
   if (io.json) {
     io.out << Dump({{"version", reply->version()}, {"changed", reply->changed()}});
   } else if (dry_run && reply->changed()) {
@@ -165,6 +204,8 @@ void DescribePolicy(OptionSet& program, PolicyArguments& arguments) {
   OptionSet& apply = policy.AddCommand("apply", "Replace the policy");
   apply.AddArgument("file", &arguments.file, "Policy file (docs/reference/policy.md)").Path();
   AddReason(apply, &arguments.reason);
+  apply.Add("wait_ms", &arguments.wait, "Retry for this long if the cluster is down or refuses it")
+      .Between(0, 3'600'000);
   OptionSet& check =
       policy.AddCommand("check", "Check a policy file or, without one, list each server's denials");
   check.AddArgument("file", &arguments.file, "Policy file to check without applying it")
@@ -173,8 +214,8 @@ void DescribePolicy(OptionSet& program, PolicyArguments& arguments) {
   check.Add("offline", &arguments.offline, "Check only the file, without a coordinator");
   for (OptionSet* command : {&apply, &check}) {
     command->Add("force", &arguments.force,
-                 "Accept a policy that revokes a running server, may deny a disconnected one, or "
-                 "renames a service");
+                 "Accept a policy that revokes a running server, may deny a disconnected one, "
+                 "renames a service, removes a revocation, or revokes an unknown name");
   }
 }
 

@@ -1,6 +1,7 @@
 // `assentctl policy`: shows, checks and applies the access policy.
 #pragma once
 
+#include <chrono>
 #include <string>
 #include <string_view>
 
@@ -13,6 +14,7 @@ struct PolicyArguments {
   std::string file;
   bool offline = false;
   bool force = false;
+  std::chrono::milliseconds wait{0};
   std::string reason;
 };
 

@@ -1,4 +1,5 @@
 """Applying, checking, storing and restoring a policy."""
+import re
 import signal
 import subprocess
 import unittest
@@ -74,6 +75,7 @@ class Refusals(unittest.TestCase):
     def test_changes_that_need_force(self) -> None:
         cases: Tuple[Sections, ...] = (
             {"revoked": {"names": ["agent-pg"]}},
+            {"revoked": {"names": ["ana"]}},
             {"service.shop": None, "service.store": {"identities": ["shop"]}})
         for changes in cases:
             self.expect_refusal(changes, "--force")
@@ -82,6 +84,29 @@ class Refusals(unittest.TestCase):
     def test_same_text_makes_no_version(self) -> None:
         reply = self.bed.ctl_json("root", "policy", "apply", save(self.bed, policy()))
         self.assertEqual((reply["version"], reply["changed"]), (1, False))
+
+
+class Revocations(unittest.TestCase):
+    def test_an_older_file_does_not_drop_one(self) -> None:
+        bed = self.enterContext(Testbed(policy()))
+        for revoked in ({"names": ["shop"]}, {"serials": [serial("shop")]}):
+            bed.apply(policy({"revoked": revoked}))
+            apply = ("root", "policy", "apply", save(bed, policy()))
+            self.assertIn("would no longer be revoked", bed.ctl(*apply, exits=[1]))
+            self.assertEqual(bed.ctl("anna", "policy", "show"), policy({"revoked": revoked}))
+            bed.ctl(*apply, "--force")
+            self.assertTrue(bed.begin("shop").gtrid)
+
+    def test_a_new_one_that_cannot_be_verified_causes_a_warning(self) -> None:
+        bed = self.enterContext(Testbed(tls=False))
+        file = save(bed, policy({"revoked": {"names": ["ana", "shop"], "serials": ["41"]}},
+                                "report"))
+        for expected in (["name ana", "serial number 41"], []):
+            done = subprocess.run(
+                [BIN / "assentctl", "--endpoint", bed.addresses[0], "policy", "apply", file,
+                 "--wait-ms", "60000"],
+                cwd=bed.directory, env=ENVIRONMENT, text=True, capture_output=True, check=True)
+            self.assertEqual(re.findall("has the revoked (.+);", done.stderr), expected)
 
 
 class Adoption(unittest.TestCase):

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/access/revocations.h"
 #include "base/concat.h"
 
 namespace assent::coordinator {
@@ -104,6 +105,28 @@ void NoteReplacedService(const Policy& policy, const Policy& current,
                            "name and change its identities, or use --force"}));
 }
 
+void NoteDroppedRevocations(const Policy& policy, const Policy& current,
+                            std::set<std::string>* problems) {
+  for (const auto list : {&Policy::revoked_names, &Policy::revoked_serials}) {
+    for (const std::string& entry : current.*list) {
+      if ((policy.*list).contains(entry)) continue;
+      problems->insert(entry +
+                       " would no longer be revoked; if the file is outdated, start from "
+                       "`assentctl policy show`, and otherwise use --force");
+    }
+  }
+}
+
+// An enforced policy already denies unlisted callers, so such a revocation is usually a typo.
+void NoteUnmatchedRevocations(const Policy& policy, const Policy& current,
+                              std::set<std::string>* problems) {
+  if (!policy.enforced || !current.enforced) return;
+  for (const std::string& name : access::UnmatchedRevocations(policy, current)) {
+    problems->insert("the revoked name " + name +
+                     " matches no section and no identity; correct it, or use --force");
+  }
+}
+
 // No later policy could be committed to undo that.
 bool RevokesQuorum(const Policy& policy, const std::vector<ReviewedServer>& servers) {
   size_t usable = 0, voters = 0, revoked = 0;
@@ -140,6 +163,8 @@ Status ReviewPolicy(const Policy& policy, const PolicyReview& review) {
   if (review.current != nullptr && !review.force) {
     NoteRenamedServices(policy, *review.current, &problems);
     NoteReplacedService(policy, *review.current, &problems);
+    NoteDroppedRevocations(policy, *review.current, &problems);
+    NoteUnmatchedRevocations(policy, *review.current, &problems);
   }
   if (problems.empty()) return Ok();
   std::string text = "the policy was refused:";
