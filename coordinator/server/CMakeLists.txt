@@ -49,7 +49,7 @@ if(ASSENT_GRPC)
     backup/calls.cc
     batches/calls.cc
     cluster/calls.cc cluster/records.cc
-    config/etcd_options.cc config/first_members.cc config/node_dialer.cc config/options.cc
+    config/certificate_names.cc config/etcd_options.cc config/first_members.cc config/node_dialer.cc config/options.cc
     driver/agent_reach.cc driver/member_queries.cc driver/member_versions.cc
     history/calls.cc history/records.cc
     joins/calls.cc

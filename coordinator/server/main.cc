@@ -1,11 +1,14 @@
 // assentd: one coordinator node. Continue reading in server.h.
 #include <signal.h>
 
+#include <algorithm>
 #include <cstdio>
 #include <cstdlib>
 #include <functional>
 #include <optional>
 #include <string>
+#include <string_view>
+#include <vector>
 
 #include "base/config/options.h"
 #include "base/config/serving.h"
@@ -13,6 +16,7 @@
 #include "base/rpc/log_format.h"
 #include "base/rpc/process.h"
 #include "coordinator/offline/commands.h"
+#include "coordinator/server/config/certificate_names.h"
 #include "coordinator/server/config/options.h"
 #include "coordinator/server/restore_node.h"
 #include "coordinator/server/server.h"
@@ -94,6 +98,14 @@ void LogOptions(const assent::OptionSet& set) {
   assent::LogInfo("options", {{"effective", all}});
 }
 
+void LogUncoveredNames(const assent::coordinator::Options& options) {
+  const assent::coordinator::NameProblems names = CheckCertificateNames(options);
+  for (const std::vector<std::string>* problems : {&names.errors, &names.warnings}) {
+    for (const std::string& problem : *problems)
+      assent::LogWarning("certificate_lacks_name", {{"problem", problem}});
+  }
+}
+
 }  // namespace
 
 int main(int argc, char** argv) {
@@ -103,7 +115,12 @@ int main(int argc, char** argv) {
   assent::OptionSet set("assentd", "Assent coordinator");
   assent::coordinator::DescribeOptions(set, options);
   set.AddFooter(assent::coordinator::kOfflineCommandsHelp);
-  if (std::optional<int> exit_code = set.ParseMain(argc, argv)) return *exit_code;
+  const bool checking = std::count(argv, argv + argc, std::string_view("--check-config")) > 0;
+  if (checking) set.AddCheck([&options] { return CheckCertificateNames(options).errors; });
+  if (std::optional<int> exit_code = set.ParseMain(argc, argv)) {
+    if (*exit_code == 0) LogUncoveredNames(options);
+    return *exit_code;
+  }
   assent::LogLevel level = assent::LogLevel::kInfo;
   if (assent::ParseLogLevel(options.log_level, &level)) assent::SetLogLevel(level);
   if (options.bootstrap) return Bootstrap(options);
@@ -114,6 +131,7 @@ int main(int argc, char** argv) {
   assent::BlockSignals();
   signal(SIGPIPE, SIG_IGN);
   LogOptions(set);
+  LogUncoveredNames(options);
   auto server = assent::coordinator::Server::Start(options, [&](const Status& why) {
     // Unreadable records may be decisions, so the node must not answer any more requests.
     std::_Exit(FailServing(options, why));

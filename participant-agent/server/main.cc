@@ -16,6 +16,7 @@
 #include "base/net/address.h"
 #include "base/rpc/log_format.h"
 #include "base/rpc/process.h"
+#include "base/tls/names.h"
 #include "participant-agent/server/config/options.h"
 #include "participant-agent/server/config/resource_url.h"
 #include "participant-agent/server/database/replica_router.h"
@@ -88,6 +89,19 @@ std::unique_ptr<adapters::ResourceManager> MakeManager(const agent::ResourceOpti
                                                                  resource.replica_lag_max));
 }
 
+// These are no errors, because a caller can be given another address or name.
+void LogUncoveredNames(const agent::Options& options) {
+  const auto check = [&](const std::string& option, const std::string& host) {
+    if (const auto problem = tls::WhyNotCovered(options.tls, option, host))
+      LogWarning("certificate_lacks_name", {{"problem", *problem}});
+  };
+  if (const auto at = net::SplitHostPort(agent::AdvertisedAddress(options, /*port=*/0)))
+    check("advertise", at->host);
+  const auto voter = net::SplitHostPort(options.voter_address.empty() ? options.voter_listen
+                                                                      : options.voter_address);
+  if (voter && options.tls_server_name.empty()) check("voter_address", voter->host);
+}
+
 }  // namespace
 }  // namespace assent
 
@@ -97,7 +111,10 @@ int main(int argc, char** argv) {
   agent::Options options;
   OptionSet set("assent-agent", "participant agent of Assent; runs alongside its databases");
   agent::AddOptions(set, &options);
-  if (std::optional<int> exit_code = set.ParseMain(argc, argv)) return *exit_code;
+  if (std::optional<int> exit_code = set.ParseMain(argc, argv)) {
+    if (*exit_code == 0) LogUncoveredNames(options);
+    return *exit_code;
+  }
   LogLevel level = LogLevel::kInfo;
   ParseLogLevel(options.log_level, &level);
   SetLogLevel(level);
@@ -106,6 +123,7 @@ int main(int argc, char** argv) {
     LogInfo("option", {{"name", name}, {"value", value}});
   }
   agent::LogUrlWarnings(options, argc, argv);
+  LogUncoveredNames(options);
 
   BlockSignals();
   signal(SIGPIPE, SIG_IGN);
