@@ -45,7 +45,9 @@ void DescribeIssue(OptionSet& all, Role role, CertsArguments& arguments) {
             : "The agent's host names and IP addresses; by default localhost, 127.0.0.1 and ::1");
   }
   issue.Add("uri", &arguments.uris, "URI SAN that identifies the holder, such as a SPIFFE ID");
-  issue.Add("days", &arguments.days, "Validity period in days").Between(1, 36'500);
+  issue
+      .Add("days", &arguments.days, "Validity period in days; without it, --force keeps the period")
+      .Between(1, 36'500);
   issue.Add("force", &arguments.force,
             "Renew the existing certificate with this name and role, using a new key");
 }
@@ -61,12 +63,15 @@ int DoInit(const CertsArguments& arguments, WallTime now, const Io& io) {
 }
 
 int DoIssue(Role role, const CertsArguments& arguments, WallTime now, const Io& io) {
+  const bool has_days = arguments.days != 0;
+  const certs::Days days = has_days ? certs::Days(static_cast<int>(arguments.days)) : certs::kDays;
   auto files = certs::Issue(arguments.directory,
                             {.role = role,
                              .name = arguments.name,
                              .hosts = arguments.hosts,
-                             .days = certs::Days(static_cast<int>(arguments.days)),
-                             .uris = arguments.uris},
+                             .days = days,
+                             .uris = arguments.uris,
+                             .keep_days = !has_days},
                             arguments.force, now);
   if (!files.ok()) return io.Fail(files.status());
   io.out << (io.json ? IssuedJson(*files) : IssuedText(std::string(certs::RoleName(role)), *files));
@@ -94,6 +99,7 @@ void DescribeCerts(OptionSet& program, CertsArguments& arguments) {
       .AddArgument("dir", &arguments.directory, "CA directory, created if missing")
       .Path();
   for (Role role : certs::kIssuedRoles) DescribeIssue(all, role, arguments);
+  arguments.days = 0;  // The options have noted their default for --help.
   all.AddCommand("show", "Show certificate details and expiry")
       .AddArgument("path", &arguments.path, "A PEM file, or a directory of PEM files")
       .Path();

@@ -17,7 +17,7 @@ struct CertsArguments {
   std::string name;
   std::vector<std::string> hosts;
   std::vector<std::string> uris;
-  uint32_t days = certs::kDays.count();
+  uint32_t days = certs::kDays.count();  // After parsing, 0 if the flag was not given.
   bool force = false;
   std::string path;
 };

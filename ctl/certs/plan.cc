@@ -63,7 +63,7 @@ Status CheckHosts(const Request& request) {
                            "', but clients accept no connections; omit it");
   }
   for (const std::string& host : request.hosts) {
-    if (IsAddress(host) || IsDnsName(host)) continue;
+    if (IsHost(host)) continue;
     return InvalidArgument("--host '" + host +
                            "' is neither a host name nor an IP address; write it without port, "
                            "brackets or wildcards, such as node1.example, 10.0.0.1 or ::1");
@@ -134,6 +134,10 @@ Plan PlanAuthority(std::string_view number, WallTime now) {
           .name = "assent authority " + std::string(number),
           .hosts = {},
           .validity = {now - kClockSkew, now + kAuthorityDays}};
+}
+
+bool IsHost(const std::string& host) {
+  return host.find('\0') == std::string::npos && (IsAddress(host) || IsDnsName(host));
 }
 
 Status CheckName(const std::string& name) {

@@ -67,6 +67,7 @@ struct Request {
   std::vector<std::string> hosts;
   Days days = kDays;
   std::vector<std::string> uris{};  // URI SANs, such as a SPIFFE ID.
+  bool keep_days = false;           // A renewal ignores `days`, and keeps the validity period.
 };
 
 // `number` tells authorities apart, for people and for OpenSSL, which looks them up by name.
@@ -74,6 +75,9 @@ Plan PlanAuthority(std::string_view number, WallTime now);
 
 // INVALID_ARGUMENT: not a name as Request.name says. Before it, a name must not become a path.
 Status CheckName(const std::string& name);
+
+// A DNS name or an IP address.
+bool IsHost(const std::string& host);
 
 // INVALID_ARGUMENT: the name, a host or the days are no good. FAILED_PRECONDITION: it would outlive
 // the authority.

@@ -121,6 +121,10 @@ Result<Files> Issue(const std::string& directory, Request request, bool renew, W
     if (!old.ok()) return old.status();
     if (request.hosts.empty()) request.hosts = old->hosts;
     if (request.uris.empty()) request.uris = old->uris;
+    if (request.keep_days) {
+      const int period = DaysLeft(old->validity, old->validity.not_before);
+      request.days = Days(std::max(1, std::min(period, DaysLeft(authority->validity(), now))));
+    }
   }
   auto plan = PlanCertificate(request, authority->validity(), now);
   if (!plan.ok()) return plan.status();

@@ -85,11 +85,20 @@ TEST_F(CertsCommandTest, ShowWarnsBeforeACertificateEnds) {
                              ContainsRegex("WARNING: 2[89] days left; renew it")));
   EXPECT_EQ(json::parse(Certs({"show", "DIR/ops.pem", "--json"}).out)["certificates"][0]["state"],
             "EXPIRING");
-  Ran renewed = Certs({"client", "DIR", "ops", "--force"});
+  Ran renewed = Certs({"client", "DIR", "ops", "--force", "--days", "60"});
   EXPECT_EQ(renewed.exit_code, kExitOk) << renewed.err;
   ran = Certs({"show", "DIR/ops.pem"});
   EXPECT_EQ(ran.exit_code, kExitOk);
   EXPECT_THAT(ran.out, Not(HasSubstr("WARNING")));
+}
+
+TEST_F(CertsCommandTest, RenewalKeepsTheValidityPeriod) {
+  ASSERT_EQ(Certs({"init", "DIR"}).exit_code, kExitOk);
+  ASSERT_EQ(Certs({"admin", "DIR", "root", "--days", "90"}).exit_code, kExitOk);
+  for (int renewal = 0; renewal < 3; ++renewal)
+    ASSERT_EQ(Certs({"admin", "DIR", "root", "--force"}).exit_code, kExitOk);
+  const json shown = json::parse(Certs({"show", "DIR/root.pem", "--json"}).out);
+  EXPECT_THAT(shown["certificates"][0]["days_left"].get<int>(), testing::AnyOf(89, 90));
 }
 
 TEST_F(CertsCommandTest, TextOfEveryAge) {
