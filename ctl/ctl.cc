@@ -15,6 +15,7 @@
 #include "ctl/backup_command.h"
 #include "ctl/backup_point_command.h"
 #include "ctl/certs_command.h"
+#include "ctl/cluster/command.h"
 #include "ctl/connection.h"
 #include "ctl/dev/command.h"
 #include "ctl/doctor_command.h"
@@ -53,6 +54,7 @@ struct Arguments {
   OutboxArguments outbox;
   GroupsArguments groups;
   PolicyArguments policy;
+  cluster::Arguments cluster;
   dev::Arguments dev;
 };
 
@@ -64,10 +66,9 @@ int DoStatus(Connection& connection, const Io& io) {
 }
 
 int RunCommand(const std::string& command, const Arguments& arguments, const Io& io) {
-  if (command.starts_with("certs ")) {
-    const WallTime now = std::chrono::floor<std::chrono::seconds>(std::chrono::system_clock::now());
-    return RunCerts(command, arguments.certs, now, io);
-  }
+  const WallTime now = std::chrono::floor<std::chrono::seconds>(std::chrono::system_clock::now());
+  if (command.starts_with("certs ")) return RunCerts(command, arguments.certs, now, io);
+  if (command == "cluster init") return cluster::RunInit(arguments.cluster, now, io);
   if (command.starts_with("policy "))
     return RunPolicy(command, arguments.policy, arguments.connection, io);
   if (command == "outbox schema") return PrintSchema(arguments.outbox, io);
@@ -143,6 +144,7 @@ void Describe(OptionSet& program, Arguments& arguments) {
   DescribeBackupPoint(program, arguments.backup_point);
   DescribePolicy(program, arguments.policy);
   DescribeCerts(program, arguments.certs);
+  cluster::DescribeCluster(program, arguments.cluster);
   dev::DescribeDev(program, arguments.dev);
 }
 

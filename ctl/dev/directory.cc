@@ -98,7 +98,9 @@ Status Directory::SaveState() const {
                                  {"locations", state_.locations}}));
 }
 
-bool Directory::Has(const std::string& name) const { return access(File(name).c_str(), F_OK) == 0; }
+bool Directory::Has(const std::string& name) const {
+  return ::access(File(name).c_str(), F_OK) == 0;
+}
 
 Status Directory::Write(const std::string& name, const std::string& text) const {
   return WriteWhole(File(name), text, 0600, WriteMode::kReplace);

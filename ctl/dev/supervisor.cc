@@ -32,7 +32,7 @@ Result<std::string> FindServer(const std::string& name) {
   std::istringstream path(variable == nullptr ? "" : variable);
   do {
     const std::string file = place + "/" + name;
-    if (!place.empty() && access(file.c_str(), X_OK) == 0) return file;
+    if (!place.empty() && ::access(file.c_str(), X_OK) == 0) return file;
   } while (std::getline(path, place, ':'));
   return NotFound(name +
                   " is neither beside assentctl nor in PATH; install it (docs/guides/install.md)");
