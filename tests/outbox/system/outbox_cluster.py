@@ -2,6 +2,7 @@
 destination `events`, and the service that `service_of` names."""
 import os
 import shutil
+import tomllib
 from contextlib import closing
 from pathlib import Path
 from typing import Any, Dict, List, Mapping, Optional, Sequence
@@ -102,6 +103,34 @@ class OutboxCluster(Testbed):
     def install(self) -> None:
         for resource in self.databases:
             self.ctl(self.admin, "resource", "init", resource, "--outbox", "--inbox")
+            self.wait_for_hellos(*self.agents_of[resource])
+
+    def wait_until_ready(self) -> None:
+        super().wait_until_ready()
+        for agents in self.agents_of.values():
+            self.wait_for_hellos(*agents, or_refused=True)
+        # A history proves the record set that outbox commands need. New groups may start lower.
+        wait_until("every database has a history", lambda: set(self.databases) <= {
+            one.name for one in self.leader().call("root", "GetStatus").resources
+            if one.generation})
+
+    def wait_for_hellos(self, *agents: Daemon, or_refused: bool = False) -> None:
+        """Until they have announced all their resources and services. After a slow probe an agent
+        connects again, which fails the outbox commands in flight. `or_refused` accepts services
+        that lack their outbox."""
+        def known(node: Daemon, agent: Daemon) -> bool:
+            status, tables = node.call("root", "GetStatus"), tomllib.loads(agent.tables)
+            names = {name for one in status.agents if one.agent_id == agent.name
+                     for name in one.resources}
+            if or_refused:
+                names |= {one.name for one in status.resources for trouble in one.troubles
+                          if trouble.agent_id == agent.name and "is not served" in trouble.problem}
+            return all(one["name"] in names
+                       for one in tables["resource"] + tables.get("service", []))
+
+        for agent in agents:
+            wait_until(f"{agent.name} has announced its resources",
+                       lambda: all(known(node, agent) for node in self.nodes))
 
     def wait_for_agents(self, *resources: str) -> None:
         """Until the leader knows all agents of these resources or services."""
@@ -120,6 +149,7 @@ class OutboxCluster(Testbed):
                          f"ASSENT_STOP_FILE={marker}"] if stop_at else []
         agent.start()
         agent.wait_for("agent_linked_to_leader", 1)
+        self.wait_for_hellos(agent)
         return marker
 
     def application(self, patience: assent.Patience = PATIENCE,

@@ -62,6 +62,7 @@ class Install(OutboxCase):
             self.assertEqual((listed["paused"], listed["messages"]), (True, 1))
             bed.ctl("", "outbox", "resume", resource, "events")
             self.arrival(entry)
+            self.wait_until_drained(resource)
 
     def test_another_user_installs_the_printed_script(self) -> None:
         bed = self.start(OutboxCluster(shared_databases(), agent_may_install=False).add_defaults())
@@ -76,6 +77,7 @@ class Install(OutboxCase):
         for resource, database in bed.databases.items():
             wait_until("the agent has registered its destination and its service",
                        lambda: database.count("destinations") == 2)
+            bed.wait_for_hellos(bed.agents[resource])
         for resource in BOTH:
             self.assert_not_early(resource, partial(self.through, bed.agents[resource], resource))
 

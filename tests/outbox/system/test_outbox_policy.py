@@ -22,7 +22,12 @@ class UnderAPolicy(OutboxCase):
     @classmethod
     def setUpClass(cls) -> None:
         cls.bed = cls.enterClassContext(OutboxCluster(
-            shared_databases(), text=_POLICY, tls=True, nodes=3, groups=2).add_defaults())
+            shared_databases(), text=_POLICY, tls=True, nodes=3, groups=2,
+            election_timeout_ms=5000).add_defaults())  # A stalled node must not cause an election.
+        # Otherwise balancing could transfer the leadership during a command.
+        wait_until("the groups have different leaders", lambda: sorted(
+            sum(node.metric(series) or 0 for series in ("leader", 'leader{group="1"}'))
+            for node in cls.bed.nodes) == [0, 1, 1])
         cls.bed.install()
         cls.bed.wait_for_agents(*map(service_of, BOTH))
 
