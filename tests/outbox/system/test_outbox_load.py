@@ -12,7 +12,8 @@ from testbed import unique
 
 class Workers(OutboxCase):
     def test_a_connection_that_is_lost_after_the_decision_is_replaced(self) -> None:
-        self.start(OutboxCluster(shared_databases(), finish_grace_ms=2000).add_defaults()).install()
+        # After the grace period, an agent also kills the session of a worker that is merely slow.
+        self.start(OutboxCluster(shared_databases(), finish_grace_ms=5000).add_defaults()).install()
         worker = self.enterContext(closing(Worker(self.bed, self.bed.application())))
         for resource in BOTH:
             with self.subTest(resource):
@@ -24,3 +25,4 @@ class Workers(OutboxCase):
                 worker.run(second)
                 self.assertEqual((first.committed, second.committed), (True, True))
                 self.arrival(second.entry)
+                self.wait_until_drained(resource)

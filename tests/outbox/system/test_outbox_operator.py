@@ -1,11 +1,14 @@
 """Rejected messages, and `assentctl outbox`."""
 import base64
 import json
+import signal
+import threading
 from typing import Any, Dict, Optional
 
 from cluster import wait_until
 from outbox_case import SharedClusterCase
 from outbox_databases import BOTH, DRIVER_ERRORS
+from outbox_receivers import Arrival
 from testbed import unique
 
 
@@ -39,6 +42,8 @@ class Operator(SharedClusterCase):
         for resource, (poison, later) in entries.items():
             message = self.rejected(resource)
             self.arrival(self.publish(resource, unique()))
+            wait_until("the other key's message is deleted",
+                       lambda: bed.databases[resource].count("outbox") == 2)
             self.assertEqual((message["key"], message["blocked_by"]),
                              (key + resource, "HTTP status 422"))
             self.assertTrue(message["id"].endswith(":" + self.arrival(poison).id))
@@ -77,7 +82,9 @@ class Operator(SharedClusterCase):
             entries = [self.publish(resource, key, poison=True), self.publish(resource, key)]
             self.rejected(resource)
             agent = self.bed.agents[resource]
-            agent.stop()  # A further attempt would overwrite the longer backoff.
+            # A further attempt would overwrite the longer backoff, and so would a statement that
+            # a killed agent has left in flight.
+            agent.stop(signal.SIGTERM)
             database.server.run(
                 f"UPDATE {database.tables}blocks SET until_ms = until_ms + 86400000")
             self.bed.restart(agent)
@@ -110,8 +117,18 @@ class Operator(SharedClusterCase):
             self.assertEqual(self.first_deliveries(key), entries)
 
     def test_an_outage_is_shown_and_loses_nothing(self) -> None:
+        shown = threading.Event()
+        self.addCleanup(shown.set)
+
+        def unavailable(arrival: Arrival) -> int:
+            # While its only key is blocked, a destination shows its problem only around an attempt.
+            if len(self.bed.consumer.of(arrival.entry)) > 1:
+                shown.wait()
+            return 503
+
         for resource in BOTH:
-            self.bed.consumer.status = lambda _: 503
+            shown.clear()
+            self.bed.consumer.status = unavailable
             key = unique()
             entries = [self.publish(resource, key) for _ in range(3)]
             wait_until("the outage is shown", lambda: "HTTP status 503" in self.bed.ctl(
@@ -119,6 +136,7 @@ class Operator(SharedClusterCase):
             self.assertTrue(self.metric(resource, "attempts_total", ',result="unavailable"'))
             self.assertEqual(self.first_deliveries(key), entries[:1])
             self.bed.consumer.status = lambda _: 200
+            shown.set()
             self.wait_until_drained(resource)
             self.assertEqual(self.first_deliveries(key), entries)
 

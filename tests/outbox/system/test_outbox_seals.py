@@ -124,10 +124,12 @@ class Heuristic(Transactions):
             (gid,), = lagging.server.prepared()
             lagging.server.run(f"ROLLBACK PREPARED '{gid}'")
         later = self.publish(MY, key)
-        wait_until("the held message is reported", lambda: "heuristic" in bed.outbox_findings())
         held = bed.blocked(MY)[0]
-        self.assertIn(held["sealed_by"], bed.outbox_findings())
-        self.assertIn("HEURISTIC", bed.report("show", held["sealed_by"])["state"])
+        # The finding can precede the log record, and lapses while the leader is slow to answer.
+        finding = f"transaction {held['sealed_by']} are held, because its outcome is heuristic"
+        wait_until("the held message is reported", lambda: finding in bed.outbox_findings())
+        wait_until("the outcome is shown",
+                   lambda: "HEURISTIC" in bed.report("show", held["sealed_by"])["state"])
         self.assertEqual(self.first_deliveries(key), [])
 
         bed.ctl("", "outbox", "release", MY, held["sealed_by"], "--reason", "repaired by hand")

@@ -21,7 +21,7 @@ NEVER_TRIED: Ending = (["cancel"], set())
 
 
 def hasty(resource: str) -> str:
-    """A service with a short timeout."""
+    """A service with a short timeout, within which its try must still arrive."""
     return resource.replace("bank_", "hasty_")
 
 
@@ -30,7 +30,7 @@ class Tries(SharedClusterCase):
     def configure(cls, bed: OutboxCluster) -> None:
         bed.add_defaults()
         for resource in BOTH:
-            bed.add_service(resource, hasty(resource), timeout_ms=1000)
+            bed.add_service(resource, hasty(resource), timeout_ms=5000)
 
     def setUp(self) -> None:
         self.client = self.bed.application(services={hasty(one): one for one in BOTH})
@@ -105,9 +105,11 @@ class Tries(SharedClusterCase):
 
     def test_a_timeout_cancels_and_the_inbox_refuses_the_late_try(self) -> None:
         service = self.bed.service
-        for resource in BOTH:
+        with ThreadPoolExecutor() as pool:
+            tries = [pool.submit(self.reserve, one, hasty(one), slow=True) for one in BOTH]
+        for done in tries:
             with self.assertRaises(assent.Aborted) as caught:
-                self.reserve(resource, hasty(resource), slow=True)
+                done.result()
             self.assertTrue(caught.exception.retryable, caught.exception)
         for resource in BOTH:
             self.wait_until_drained(resource)
@@ -166,6 +168,9 @@ class Tries(SharedClusterCase):
                 done = pool.submit(self.reserve, resource)
                 try:
                     wait_until(f"the agent has reached {failpoint}", stopped.exists)
+                    if not aborts:  # The recovery of an earlier commit can reach it too.
+                        wait_until("the transaction has committed", partial(
+                            bed.databases[other(resource)].shows, self.entries[resource]))
                 finally:
                     bed.restart(agent)
                 error = done.exception(HANG_TIMEOUT)
