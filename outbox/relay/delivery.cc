@@ -69,8 +69,17 @@ void Delivery::Run() {
 RelayEvent Delivery::Perform(const ReadRows& action) {
   auto rows = store_.With([&](Store& store) { return ReadIfClaimed(store, action); });
   if (!rows.ok()) return Failed(rows.status());
-  problem_.Set(rows->empty() ? "" : relay_.outage());
+  problem_.Set(rows->empty() && !OutageHoldsMessages() ? "" : relay_.outage());
   return RowsRead{*std::move(rows)};
+}
+
+// A read is also empty if the outage has blocked every lane.
+bool Delivery::OutageHoldsMessages() {
+  if (!claimed_ || relay_.outage().empty() || problem_.Get().empty()) return false;
+  const auto oldest = store_.With(
+      [this](Store& store) { return store.List(registration().name, /*blocked=*/false, 1); });
+  if (!oldest.ok()) claimed_ = false;  // The claim ends with the session.
+  return !oldest.ok() || !oldest->empty();
 }
 
 Result<std::vector<Message>> Delivery::ReadIfClaimed(Store& store, const ReadRows& action) {

@@ -50,6 +50,7 @@ class Delivery {
   RelayEvent Perform(const Settle& action);
   RelayEvent Perform(const Sleep& action);
   Result<std::vector<Message>> ReadIfClaimed(Store& store, const ReadRows& action);
+  bool OutageHoldsMessages();
   RelayEvent Failed(const Status& status);
 
   const std::string resource_;

@@ -2,13 +2,11 @@
 import base64
 import json
 import signal
-import threading
 from typing import Any, Dict, Optional
 
 from cluster import wait_until
 from outbox_case import SharedClusterCase
 from outbox_databases import BOTH, DRIVER_ERRORS
-from outbox_receivers import Arrival
 from testbed import unique
 
 
@@ -117,26 +115,22 @@ class Operator(SharedClusterCase):
             self.assertEqual(self.first_deliveries(key), entries)
 
     def test_an_outage_is_shown_and_loses_nothing(self) -> None:
-        shown = threading.Event()
-        self.addCleanup(shown.set)
-
-        def unavailable(arrival: Arrival) -> int:
-            # While its only key is blocked, a destination shows its problem only around an attempt.
-            if len(self.bed.consumer.of(arrival.entry)) > 1:
-                shown.wait()
-            return 503
-
         for resource in BOTH:
-            shown.clear()
-            self.bed.consumer.status = unavailable
+            self.bed.consumer.status = lambda _: 503
             key = unique()
             entries = [self.publish(resource, key) for _ in range(3)]
             wait_until("the outage is shown", lambda: "HTTP status 503" in self.bed.ctl(
                 "", "outbox", "list", resource, exits=(0, 3)))
+            attempts = len(self.bed.consumer.of(entries[0]))
+
+            def shown_until_next_attempt() -> bool:
+                self.assertIn("HTTP status 503", self.outbox("list", resource, exits=3))
+                return len(self.bed.consumer.of(entries[0])) > attempts
+
+            wait_until("the message is sent again", shown_until_next_attempt)
             self.assertTrue(self.metric(resource, "attempts_total", ',result="unavailable"'))
             self.assertEqual(self.first_deliveries(key), entries[:1])
             self.bed.consumer.status = lambda _: 200
-            shown.set()
             self.wait_until_drained(resource)
             self.assertEqual(self.first_deliveries(key), entries)
 
