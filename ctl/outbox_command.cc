@@ -75,6 +75,18 @@ Result<v1::OutboxReply> Manage(OutboxRequest::Action action, const OutboxArgumen
   return connection.ManageOutbox(request);
 }
 
+// An agent that notices a new outbox reconnects, which can lose the reply or cut off the next
+// installation. The scripts are idempotent.
+Status InstallPart(OutboxRequest::Action action, const OutboxArguments& arguments,
+                   Connection& connection) {
+  constexpr int kAttempts = 4;
+  for (int attempt = 1;; ++attempt) {
+    Status status = Manage(action, arguments, connection).status();
+    if (status.code() != Code::kFailedPrecondition || attempt == kAttempts) return status;
+    std::this_thread::sleep_for(std::chrono::seconds(attempt));
+  }
+}
+
 // The agents register their destinations some time after the installation.
 Status AwaitOutbox(const std::string& resource, Connection& connection) {
   v1::ListOutboxRequest request;
@@ -205,9 +217,10 @@ Status Install(const std::string& resource, SchemaParts parts, const std::string
   // The outbox is last: its agent then reconnects, and can't take a command for a moment.
   for (const bool inbox : {true, false}) {
     if (!(inbox ? parts.inbox : parts.outbox)) continue;
-    const auto reply = Manage(inbox ? OutboxRequest::INSTALL_INBOX : OutboxRequest::INSTALL_OUTBOX,
-                              arguments, connection);
-    if (!reply.ok()) return reply.status();
+    Status status =
+        InstallPart(inbox ? OutboxRequest::INSTALL_INBOX : OutboxRequest::INSTALL_OUTBOX, arguments,
+                    connection);
+    if (!status.ok()) return status;
   }
   return parts.outbox ? AwaitOutbox(resource, connection) : Ok();
 }

@@ -183,17 +183,10 @@ Status Cluster::StartAgent(const std::string& coordinator, const std::string& li
   return supervisor_.Start(agent);
 }
 
-// Each installation makes the agent reconnect, which can cut off the next one.
 Status Cluster::InstallOutboxes() {
   if (!destinations_) return Ok();
   for (const std::string& name : given_.resources()) {
-    Status status;
-    for (int attempt = 0; attempt < 5; ++attempt) {
-      status = Install(name, {.outbox = true, .inbox = true}, "assentctl dev", *connection_);
-      if (status.ok()) break;
-      if (Status alive = supervisor_.Watch(std::chrono::milliseconds(500)); !alive.ok())
-        return alive;
-    }
+    Status status = Install(name, {.outbox = true, .inbox = true}, "assentctl dev", *connection_);
     if (!status.ok()) return status;
   }
   return Ok();

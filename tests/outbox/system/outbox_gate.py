@@ -3,9 +3,14 @@ import select
 import socket
 import threading
 from contextlib import contextmanager, suppress
-from typing import Iterator, List, Optional
+from typing import Callable, Iterator, List, Optional
 
 from address import HOST, Address
+
+
+def _commits_a_branch(request: bytes) -> bool:
+    return b"COMMIT PREPARED" in request or (
+        b"XA COMMIT" in request and b"ONE PHASE" not in request)
 
 
 class Gate(Address):
@@ -13,11 +18,13 @@ class Gate(Address):
         super().__init__()
         self._open = threading.Event()
         self._open.set()
+        self._held: Callable[[bytes], bool] = _commits_a_branch
         self._recorded: Optional[List[bytes]] = None
 
     @contextmanager
-    def closed(self) -> Iterator[None]:
-        """Delays every commit of a prepared branch, whoever sends it, until the block ends."""
+    def closed(self, held: Callable[[bytes], bool] = _commits_a_branch) -> Iterator[None]:
+        """Delays these requests of all connections until the block ends."""
+        self._held = held
         self._open.clear()
         try:
             yield
@@ -50,6 +57,5 @@ class Gate(Address):
     def _admit(self, request: bytes) -> None:
         if (recorded := self._recorded) is not None:
             recorded.append(request)
-        if b"COMMIT PREPARED" in request or (
-                b"XA COMMIT" in request and b"ONE PHASE" not in request):
+        if self._held(request):
             self._open.wait()

@@ -1,5 +1,6 @@
 """The installation of an outbox in a running cluster, and the cost of having none."""
 from contextlib import closing
+from concurrent.futures import ThreadPoolExecutor
 from functools import partial
 from typing import Dict, List
 
@@ -63,6 +64,15 @@ class Install(OutboxCase):
             bed.ctl("", "outbox", "resume", resource, "events")
             self.arrival(entry)
             self.wait_until_drained(resource)
+
+    def test_init_succeeds_if_the_agent_reconnects_before_its_reply(self) -> None:
+        bed = self.start(OutboxCluster(shared_databases()).add_defaults())
+        database, last_statement = bed.databases[MY], b"SET sql_mode = @assent_sql_mode"
+        with ThreadPoolExecutor() as pool, database.gate.closed(lambda sql: last_statement in sql):
+            done = pool.submit(bed.ctl, "", "resource", "init", MY, "--outbox")
+            bed.wait_for_hellos(bed.agents[MY])
+        done.result()
+        self.assertEqual(database.count("destinations"), 2)
 
     def test_another_user_installs_the_printed_script(self) -> None:
         bed = self.start(OutboxCluster(shared_databases(), agent_may_install=False).add_defaults())
