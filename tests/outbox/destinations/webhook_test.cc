@@ -195,7 +195,7 @@ TEST_F(WebhookTest, FailuresInARowEndTheBatchButOneDoesNot) {
 
 TEST_F(WebhookTest, OneHangingMessageDoesNotFailTheOthers) {
   settings_.concurrency = 1;
-  settings_.timeout = 1s;
+  settings_.timeout = 5s;  // Also of the requests that must succeed.
   std::vector<Message> batch = SampleBatch(4);
   batch[0].headers = {{"x-hang", "1"}};
   const Sent sent = Send(batch);

@@ -144,6 +144,7 @@ void Outbox::TearDownTestSuite() { Running() = {}; }
 
 adapters::ConnectOptions Outbox::NewDatabase() const {
   adapters::ConnectOptions options = server_->Superuser();
+  options.examine_timeout = std::chrono::minutes(1);  // The default needs an idle machine.
   options.database = "shop" + std::to_string(NextNumber());
   Must(server_->Execute("CREATE DATABASE " + options.database +
                         (postgres() ? " TEMPLATE template0 ENCODING 'UTF8'" : "")));

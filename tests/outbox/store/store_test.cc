@@ -33,9 +33,9 @@ TEST_P(Outbox, ALargeDeletionFollowsTheSameRules) {
         "INSERT INTO #outbox (created_ms, payload_bytes, destination, id, token, operation,"
         " action, headers, payload) SELECT 0, 1, 'events', CONCAT('''', n), 't', 'message', '',"
         " '', 'p' FROM " +
-        Numbers(200));
+        Numbers(500));
     std::vector<RowId> rows;
-    for (const Message& message : Read()) rows.push_back(message.row);
+    for (const Message& message : Read("events", 1000)) rows.push_back(message.row);
     return rows;
   };
   const auto lock_waits = [this]() -> int64_t {
@@ -50,7 +50,7 @@ TEST_P(Outbox, ALargeDeletionFollowsTheSameRules) {
   neighbor.Prepare();
   const int64_t waits = lock_waits();
   Must(store_->Delete("other", rows));
-  EXPECT_EQ(Read().size(), 200u);
+  EXPECT_EQ(Read().size(), 500u);
   std::swap(rows[0].id, rows[1].id);
   Must(store_->Delete("events", rows));
   EXPECT_EQ(Read().size(), 2u);
