@@ -105,11 +105,22 @@ void NoteReplacedService(const Policy& policy, const Policy& current,
                            "name and change its identities, or use --force"}));
 }
 
+// Whether the policy denies this name even without a revocation. A caller with a URI or a Unix user
+// has several identities, and another of them may be listed.
+bool DeniesAnyway(const Policy& policy, const std::string& name, bool has_aliases) {
+  return policy.enforced && !has_aliases && name.find(':') == std::string::npos &&
+         !policy.identities.contains(name);
+}
+
 void NoteDroppedRevocations(const Policy& policy, const Policy& current,
                             std::set<std::string>* problems) {
+  const bool has_aliases = std::ranges::any_of(policy.identities, [](const auto& one) {
+    return one.first.find("://") != std::string::npos;
+  });
   for (const auto list : {&Policy::revoked_names, &Policy::revoked_serials}) {
     for (const std::string& entry : current.*list) {
       if ((policy.*list).contains(entry)) continue;
+      if (list == &Policy::revoked_names && DeniesAnyway(policy, entry, has_aliases)) continue;
       problems->insert(entry +
                        " would no longer be revoked; if the file is outdated, start from "
                        "`assentctl policy show`, and otherwise use --force");
