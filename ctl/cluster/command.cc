@@ -83,7 +83,7 @@ std::string ShellWord(const std::string& text) {
 
 std::string NextSteps(const Layout& layout, const path& root, const std::string& admin) {
   std::string text = "Created " + ShellWord(root) +
-                     ". It contains private keys: back it up, and keep it secret.\n"
+                     ". It contains private keys: keep it secret, and back up its folder certs.\n"
                      "Install the packages on the hosts, and then run:\n\n";
   for (const std::string& host : layout.hosts)
     text += Concat({ShellWord(root / HostFolder(host) / "install"), " root@", host, "\n"});
