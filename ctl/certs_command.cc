@@ -63,15 +63,13 @@ int DoInit(const CertsArguments& arguments, WallTime now, const Io& io) {
 }
 
 int DoIssue(Role role, const CertsArguments& arguments, WallTime now, const Io& io) {
-  const bool has_days = arguments.days != 0;
-  const certs::Days days = has_days ? certs::Days(static_cast<int>(arguments.days)) : certs::kDays;
   auto files = certs::Issue(arguments.directory,
                             {.role = role,
                              .name = arguments.name,
                              .hosts = arguments.hosts,
-                             .days = days,
+                             .days = certs::Days(static_cast<int>(arguments.days)),
                              .uris = arguments.uris,
-                             .keep_days = !has_days},
+                             .keep_days = !arguments.days_given},
                             arguments.force, now);
   if (!files.ok()) return io.Fail(files.status());
   io.out << (io.json ? IssuedJson(*files) : IssuedText(std::string(certs::RoleName(role)), *files));
@@ -99,7 +97,6 @@ void DescribeCerts(OptionSet& program, CertsArguments& arguments) {
       .AddArgument("dir", &arguments.directory, "CA directory, created if missing")
       .Path();
   for (Role role : certs::kIssuedRoles) DescribeIssue(all, role, arguments);
-  arguments.days = 0;  // The options have noted their default for --help.
   all.AddCommand("show", "Show certificate details and expiry")
       .AddArgument("path", &arguments.path, "A PEM file, or a directory of PEM files")
       .Path();

@@ -17,7 +17,8 @@ struct CertsArguments {
   std::string name;
   std::vector<std::string> hosts;
   std::vector<std::string> uris;
-  uint32_t days = certs::kDays.count();  // After parsing, 0 if the flag was not given.
+  uint32_t days = certs::kDays.count();
+  bool days_given = false;
   bool force = false;
   std::string path;
 };

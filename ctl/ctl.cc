@@ -162,6 +162,8 @@ int Run(int argc, const char* const* argv, std::ostream& out, std::ostream& err,
   for (const std::string& problem : parsed.problems)
     err << "assentctl: " << Visible(problem) << "\n";
   if (parsed.exit_code) return *parsed.exit_code;
+  arguments.certs.days_given = std::ranges::any_of(
+      words, [](const std::string& word) { return word.starts_with("--days"); });
   const Io io{.in = in, .out = out, .err = err, .json = arguments.json};
   if (parsed.command == "dev") return dev::RunDev(arguments.dev, words, io);
   return RunCommand(parsed.command, arguments, io);

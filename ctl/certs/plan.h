@@ -67,7 +67,7 @@ struct Request {
   std::vector<std::string> hosts;
   Days days = kDays;
   std::vector<std::string> uris{};  // URI SANs, such as a SPIFFE ID.
-  bool keep_days = false;           // A renewal ignores `days`, and keeps the validity period.
+  bool keep_days = false;           // A renewal keeps the period, unless it would outlive the CA.
 };
 
 // `number` tells authorities apart, for people and for OpenSSL, which looks them up by name.

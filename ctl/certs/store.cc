@@ -122,8 +122,9 @@ Result<Files> Issue(const std::string& directory, Request request, bool renew, W
     if (request.hosts.empty()) request.hosts = old->hosts;
     if (request.uris.empty()) request.uris = old->uris;
     if (request.keep_days) {
-      const int period = DaysLeft(old->validity, old->validity.not_before);
-      request.days = Days(std::max(1, std::min(period, DaysLeft(authority->validity(), now))));
+      const Days period(DaysLeft(old->validity, old->validity.not_before));
+      const bool outlives_ca = now + period > authority->validity().not_after;
+      request.days = outlives_ca ? std::min(period, request.days) : period;
     }
   }
   auto plan = PlanCertificate(request, authority->validity(), now);
