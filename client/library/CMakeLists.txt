@@ -29,10 +29,10 @@ list(TRANSFORM client_sources PREPEND client/)
 list(APPEND sources ${client_sources})
 list(TRANSFORM sources PREPEND ${PROJECT_SOURCE_DIR}/)
 
-set(protos common status_details transaction_service branch_service batch_service direct admin_service inspection operator_act)
+set(protos common status_details transaction_service branch_service batch_service direct admin_service inspection operator_act outbox)
 set(generated common.pb status_details.pb transaction_service.pb transaction_service.grpc.pb
     branch_service.pb branch_service.grpc.pb batch_service.pb batch_service.grpc.pb direct.pb direct.grpc.pb
-    admin_service.pb admin_service.grpc.pb inspection.pb operator_act.pb)
+    admin_service.pb admin_service.grpc.pb inspection.pb operator_act.pb outbox.pb)
 list(TRANSFORM protos REPLACE "(.+)" "${PROJECT_SOURCE_DIR}/proto/assent/v1/\\1.proto")
 list(TRANSFORM generated REPLACE "(.+)" "${CMAKE_CURRENT_BINARY_DIR}/assent/v1/\\1.cc")
 add_custom_command(OUTPUT ${generated} DEPENDS ${protos} VERBATIM
