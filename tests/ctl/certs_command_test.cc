@@ -128,15 +128,15 @@ TEST_F(CertsCommandTest, ErrorsNameTheThingAndTheRemedy) {
   Ran no_host = Certs({"node", "DIR", "node1"});
   EXPECT_EQ(no_host.exit_code, kExitUsage);
   EXPECT_THAT(no_host.err, HasSubstr("--host"));
-  for (std::vector<std::string> wrong : {std::vector<std::string>{},
-                                         {"frob"},
-                                         {"init"},
-                                         {"client", "DIR"},
-                                         {"client", "DIR", "ops", "--host", "h"},
-                                         {"client", "DIR", "ops", "--days", "0"},
-                                         {"client", "DIR", "ops", "--days", "many"},
-                                         {"init", "DIR", "--force"},
-                                         {"client", "DIR", "../ops"}}) {
+  for (const std::vector<std::string>& wrong : {std::vector<std::string>{},
+                                                {"frob"},
+                                                {"init"},
+                                                {"client", "DIR"},
+                                                {"client", "DIR", "ops", "--host", "h"},
+                                                {"client", "DIR", "ops", "--days", "0"},
+                                                {"client", "DIR", "ops", "--days", "many"},
+                                                {"init", "DIR", "--force"},
+                                                {"client", "DIR", "../ops"}}) {
     Ran ran = Certs(wrong);
     EXPECT_EQ(ran.exit_code, kExitUsage) << testing::PrintToString(wrong);
     EXPECT_NE(ran.err, "");
