@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "adapters/common/database_url.h"
+#include "adapters/common/kinds.h"
 #include "base/concat.h"
 #include "base/config/options.h"
 #include "base/ids.h"
@@ -96,8 +97,8 @@ class InventoryCheck {
     if (url->user.empty()) return reject("url names no user; write it before the host, as USER@");
     if (Status complete = adapters::CompleteDatabaseUrl(&*url); !complete.ok())
       return reject("url: " + complete.message());
-    if (database.witness && url->kind == "postgresql")
-      reject("PostgreSQL needs no witness; remove that key");
+    if (database.witness && adapters::FindKind(url->kind)->remembers_ended)
+      reject(url->kind + " needs no witness; remove that key");
     if (database.password_file.empty()) return;
     if (!url->password.empty()) return reject("url and password_file have a password; keep one");
     Result<std::string> password = ReadPrivateFile(

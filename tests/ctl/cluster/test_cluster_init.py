@@ -129,6 +129,7 @@ class ClusterInit(Case):
                 ('read = ["stock"]', 'read = ["stocks"]', '"stocks" is not a database'),
                 ("assent@10", "10", "names no user"),
                 ("assent@10", "assent:s3cret@10", "keep one"),
+                ("mariadb:", "postgres:", "postgresql needs no witness"),
                 ("mariadb:", "oracle:", 'database "stock": url'),
                 ("orders.password", "missing", "missing"),
                 ('["anna.b"]', json.dumps([f"o{n}" for n in range(50_000)]), "at most 2000")):
