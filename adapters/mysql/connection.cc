@@ -55,7 +55,7 @@ bool IsOnThisMachine(const ConnectOptions& options) {
          host == "[::1]";
 }
 
-// Empty if the URL does not have it.
+// Empty if the URL does not have the parameter.
 std::string UrlParameter(const ConnectOptions& options, const std::string& name) {
   const auto found = options.parameters.find(name);
   return found == options.parameters.end() ? "" : found->second;
@@ -91,7 +91,7 @@ SqlError ErrorOf(MYSQL* handle) {
 
 WorkError OpenError(const SqlError& error, const std::string& where) {
   WorkError work = ToWorkError(error, "connecting to " + where);
-  // There never was a connection to lose.
+  // No connection was established, so report the server as unavailable.
   if (work.cause == Cause::kConnectionLost || work.cause == Cause::kStatementFailed) {
     work.cause = Cause::kUnavailable;
   }
@@ -263,7 +263,7 @@ std::optional<SqlError> Connection::SetUp() {
   auto login = ReadLogin(*this);
   if (auto* error = std::get_if<SqlError>(&login)) return std::move(*error);
   login_ = std::get<Login>(std::move(login));
-  // That limit would cut the adapter's own listings short.
+  // sql_select_limit would truncate the results of the adapter's own queries.
   const auto limit = [this](const std::string& rows) {
     return login_.select_limit.empty() ? std::nullopt : Run("SET sql_select_limit = " + rows);
   };
@@ -301,7 +301,7 @@ int Connection::socket() const { return mysql_get_socket(handle_.get()); }
 
 void Connection::KeepAlive() {
   if (IsSocket(options_)) return;
-  // These wait only for the other host's kernel, never for a slow statement.
+  // These timeouts depend only on the peer's kernel, so a slow statement does not trigger them.
   const auto unheard = static_cast<int>(options_.finish_timeout.count());
   const int on = 1;
   ::setsockopt(socket(), SOL_SOCKET, SO_KEEPALIVE, &on, sizeof on);

@@ -148,7 +148,7 @@ class Connection {
   std::optional<uint64_t> generation_;                             // Of CurrentServer.
   std::unique_ptr<st_mysql, Close> handle_;
   StatementCache statements_;    // Prepared on handle_.
-  std::set<std::string> named_;  // By PrepareAs.
+  std::set<std::string> named_;  // The names of statements from PrepareAs.
   bool keeps_statements_ = true;
   ServerFacts facts_;
   Login login_;

@@ -7,7 +7,7 @@ namespace assent::adapters::mysql {
 std::optional<SqlError> DeleteRows(Connection& connection, const std::string& table,
                                    const std::string& key, const std::vector<std::string>& values) {
   if (values.empty()) return std::nullopt;
-  // These rows should not be locked. If they are, the session has more urgent work than to wait.
+  // These rows should not be locked. If they are, fail quickly: the session has more urgent work.
   if (auto error = connection.Run("SET SESSION innodb_lock_wait_timeout=1")) return error;
   // The join looks up each key. With IN, the server would scan ranges of the table, and wait for
   // the rows of prepared branches.

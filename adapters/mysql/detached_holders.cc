@@ -30,7 +30,7 @@ std::optional<SqlError> DetachedHolders::Update(Connection& connection,
   if (const auto* error = std::get_if<SqlError>(&answer)) return *error;
   const auto& rows = std::get<std::vector<Row>>(answer);
   const std::set<Row> listed(rows.begin(), rows.end());
-  // This listing learns the gids of promoted branches.
+  // ListPrepared caches the gids of promoted branches, which GidOfListed needs.
   const auto is_unknown = [&](const Row& row) { return !GidOfListed(row, connection.options()); };
   if (std::ranges::any_of(rows, is_unknown)) (void)ListPrepared(connection);
   std::set<Row> unclaimed = listed;

@@ -21,7 +21,7 @@ class DetachedHolders {
   // forgotten.
   std::optional<SqlError> Update(Connection& connection, const std::set<std::string>& transactions);
 
-  // A branch of the global transaction to which it belongs, if that is certain.
+  // A branch of the global transaction that owns this InnoDB transaction; nullopt if uncertain.
   std::optional<Gid> BranchOf(const std::string& transaction) const;
 
  private:

@@ -39,12 +39,12 @@ Status ReadClockAndCount(Connection& connection, Examination* to) {
   const std::string now = std::get<std::vector<Row>>(clock).at(0)[0].value_or("0");
   to->clock_ahead = ClockAhead(std::chrono::milliseconds(std::atoll(now.c_str())), before, after);
   auto listed = connection.Query("XA RECOVER");
-  // If it is refused, the probe has already reported that.
+  // If XA RECOVER is denied, the probe has already reported that.
   if (const auto* rows = std::get_if<std::vector<Row>>(&listed)) to->prepared_now = rows->size();
   return Ok();
 }
 
-// MariaDB has no such setting, and MySQL has had it since 8.0.29.
+// MariaDB has no xa_detach_on_prepare, and MySQL has had it since 8.0.29.
 void AddDetach(const ServerFacts& facts, ProbeReport* report) {
   if (facts.detaches_on_prepare || facts.flavour != Flavour::kMysql) return;
   report->findings.push_back(
@@ -54,7 +54,7 @@ void AddDetach(const ServerFacts& facts, ProbeReport* report) {
                  "prepared branch until its own session is closed"});
 }
 
-// Other servers have no such function. Not fatal: Aurora accepts XA statements.
+// Only Aurora has aurora_version(). The finding is not fatal: Aurora accepts XA statements.
 void AddAurora(Connection& connection, ProbeReport* report) {
   const auto answer = connection.Query("SELECT aurora_version()");
   const auto* rows = std::get_if<std::vector<Row>>(&answer);

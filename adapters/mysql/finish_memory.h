@@ -15,14 +15,15 @@
 namespace assent::adapters::mysql {
 
 struct Remembered {
-  // We sent its rollback, and the reply was OK or was lost with the connection, so a later absence
-  // means that we rolled it back. MariaDB keeps no other record; without this, a lost reply or a
-  // repeated request would be a hazard. (For commits, the agent's journal has WILL.)
+  // This agent sent XA ROLLBACK, and the reply was OK or XAER_RMERR, or was lost with the
+  // connection. A later absence therefore means that the branch was rolled back. MariaDB keeps no
+  // other record; without this flag, a lost reply or a repeated request would be a hazard. (For
+  // commits, the agent's journal has the commit intent, WILL.)
   bool rollback_sent = false;
   // The server failed its commit with XAER_RMERR, and may have rolled it back. The intent to commit
   // (WILL) then no longer proves the commit.
   bool commit_failed = false;
-  // We sent its commit, and the reply was lost with the connection.
+  // This agent sent XA COMMIT, and the reply was lost with the connection.
   bool commit_unheard = false;
   // When its session was first seen to be gone (detached.h).
   std::optional<std::chrono::steady_clock::time_point> gone_since;

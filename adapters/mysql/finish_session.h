@@ -31,8 +31,9 @@ class MysqlFinishSession final : public FinishSession {
   // One round trip for any number of branches, plus a few in a connection's first call.
   Result<std::vector<PrepareAnswer>> LookUp(const std::vector<AppHeldBranch>& branches) override;
   Evidence SessionEvidence(const AppHeldBranch& branch) override;
-  // Roles own no branches here. For the empty role, meaning the agent's user: PERMISSION_DENIED if
-  // it could not kill the session to which a branch is attached. Only a new session sees a GRANT.
+  // On these servers, branches are not owned by roles. For the empty role, meaning the agent's
+  // user, returns PERMISSION_DENIED if that user could not kill the session to which a branch is
+  // attached. Only a new session sees a GRANT.
   Status CheckRole(const std::string& role) override;
   bool SeesProbeFinding() const override;
   Status Forget(const std::vector<Gid>& gids) override;

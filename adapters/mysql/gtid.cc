@@ -13,7 +13,7 @@
 namespace assent::adapters::mysql {
 namespace {
 
-// "17" or "12-19".
+// `interval` has the form "17" or "12-19".
 bool Covers(std::string_view interval, uint64_t number) {
   const size_t dash = std::min(interval.find('-'), interval.size());
   const uint64_t first = ToUnsigned(interval.substr(0, dash));
@@ -21,7 +21,7 @@ bool Covers(std::string_view interval, uint64_t number) {
   return first <= number && number <= last;
 }
 
-// The numbers that GTIDs have been given, as intervals: by domain (MariaDB), or by uuid and tag.
+// Intervals of sequence numbers, keyed by domain (MariaDB) or by uuid and tag (MySQL).
 using GtidSource = std::pair<std::string_view, std::string_view>;
 using GtidIntervals = std::map<GtidSource, std::vector<std::pair<uint64_t, uint64_t>>>;
 
@@ -54,7 +54,7 @@ bool HasAll(Flavour flavour, std::string_view applied, std::string_view wanted) 
   GtidIntervals has = IntervalsOf(flavour, applied);
   for (const auto& [source, intervals] : IntervalsOf(flavour, wanted)) {
     for (const auto& interval : intervals) {
-      // Servers join intervals that touch.
+      // Servers merge adjacent intervals, so a single interval must contain the wanted one.
       const auto holds_it = [&interval](const auto& had) {
         return had.first <= interval.first && interval.second <= had.second;
       };
@@ -71,7 +71,8 @@ bool StemsFrom(Flavour flavour, std::string_view applied, std::string_view posit
   for (std::string_view one : SplitGtids(applied, ',')) {
     for (const auto& [source, intervals] : IntervalsOf(flavour, one)) {
       if (!of_primary.contains(source)) continue;
-      // A uuid is proof enough, and MySQL may send a transaction before it counts it as executed.
+      // On MySQL a shared uuid is sufficient proof. The primary may also send a transaction before
+      // adding it to gtid_executed.
       if (flavour == Flavour::kMariadb && InStates(one, known) != Received::kYes) return false;
       shares = true;
     }
@@ -131,7 +132,7 @@ std::variant<ServerLog, SqlError> ReadLog(Connection& connection) {
 
 Received HasReceived(Flavour flavour, const ServerLog& log, const std::string& gtid) {
   const bool mariadb = flavour == Flavour::kMariadb;
-  // What a server has written itself it may have been told to forget (RESET MASTER).
+  // The server's own GTIDs are inconclusive, because RESET MASTER may have erased them.
   const std::vector<std::string_view> parts = SplitGtids(gtid, mariadb ? '-' : ':');
   if (parts[mariadb && parts.size() > 1 ? 1 : 0] == log.self) return Received::kUnknown;
   if (mariadb && gtid.ends_with('-')) return Received::kUnsure;

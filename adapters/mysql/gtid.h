@@ -1,5 +1,6 @@
-// The number (GTID) that a server gives to what it writes into its binary log, here to the prepare
-// of a branch. Replicas keep it, so it tells whether a server that took over has received that.
+// Compares GTIDs. A server assigns a GTID to each transaction in its binary log, including the XA
+// PREPARE of a branch. Replicas preserve GTIDs, so a GTID shows whether a promoted replica has
+// received that prepare.
 #pragma once
 
 #include <string>
@@ -12,38 +13,40 @@
 namespace assent::adapters::mysql {
 
 enum class Received {
-  kUnknown,  // This server knows nothing of the one that gave the number, or is that one.
+  kUnknown,  // This server has no GTIDs of the originating server, or is that server.
   kYes,
-  kNo,      // It has older ones of it.
-  kUnsure,  // Another server gave the number, of which only that is known.
+  kNo,      // This server has other GTIDs of the originating server, but not this one.
+  kUnsure,  // Another server assigned the GTID, and its sequence number is unknown.
 };
 
-// MySQL: `gtid` is "uuid:17" or "uuid:tag:17", and `executed` a set as @@gtid_executed has it.
-// Pure.
+// MySQL: `gtid` is "uuid:17" or "uuid:tag:17", and `executed` is a GTID set in the format of
+// @@gtid_executed. Pure.
 Received InExecuted(std::string_view gtid, std::string_view executed);
-// MariaDB: `gtid` is "0-4-17" (domain, server, number), or "0-4-" where that is all that is known;
-// `states` has the last that a server
-// knows of each domain and server: "0-4-15,0-5-16". Pure.
+// MariaDB: `gtid` is "0-4-17" (domain, server id, sequence number), or "0-4-" if the sequence
+// number is unknown. `states` lists a server's latest GTID for each domain and server id:
+// "0-4-15,0-5-16". Pure.
 Received InStates(std::string_view gtid, std::string_view states);
 
-// Asks a server for what it has executed; one row, one column. Empty: it gives out no GTIDs.
+// The query for a server's executed GTIDs. It returns a single value, which is empty if the server
+// assigns no GTIDs.
 std::string ExecutedQuestion(Flavour flavour);
 
-// Whether a replica that has applied `applied` has all of `wanted`. Of MariaDB both are positions,
-// "0-4-15,1-5-16", and numbers are compared in each domain, as MASTER_GTID_WAIT does it
-// (https://mariadb.com/kb/en/master_gtid_wait/). Of MySQL both are sets, compared as by GTID_SUBSET
+// Whether a replica that has applied `applied` has all of `wanted`. On MariaDB both are positions,
+// such as "0-4-15,1-5-16", and sequence numbers are compared per domain, as by MASTER_GTID_WAIT
+// (https://mariadb.com/kb/en/master_gtid_wait/). On MySQL both are sets, compared as by GTID_SUBSET
 // (https://dev.mysql.com/doc/en/gtid-functions.html). Pure.
 bool HasAll(Flavour flavour, std::string_view applied, std::string_view wanted);
-// Whether `applied` came from a primary that stands at `position`. HasAll can't tell, since
-// MariaDB's numbers are the same everywhere: there it must be among `known`, the primary's states
-// as InStates takes them. What a replica has from other sources beside it does not matter. Pure.
+// Whether `applied` was replicated from the primary whose position is `position`. HasAll can't
+// determine this, because unrelated MariaDB servers use the same sequence numbers. On MariaDB,
+// `applied` must therefore be covered by `known`, the primary's states in the format of InStates.
+// GTIDs of domains or uuids that the primary does not have are ignored. Pure.
 bool StemsFrom(Flavour flavour, std::string_view applied, std::string_view position,
                std::string_view known);
 
-// What a server has written and received.
+// The GTIDs that a server has written or received.
 struct ServerLog {
-  std::string self;   // How its own GTIDs name it.
-  std::string known;  // As InExecuted or InStates takes it.
+  std::string self;   // The server_id (MariaDB) or server_uuid (MySQL) in its own GTIDs.
+  std::string known;  // In the format of InStates (MariaDB) or InExecuted (MySQL).
 };
 std::variant<ServerLog, SqlError> ReadLog(Connection& connection);
 Received HasReceived(Flavour flavour, const ServerLog& log, const std::string& gtid);

@@ -101,8 +101,9 @@ Status HistoryCheck::Describe(const history::Query& query, history::Report* repo
   report->synchronous = IsAnyOn(semi_sync);
   report->session_positions = report->synchronous;
   if (facts.flavour == Flavour::kMysql) {
-    // Succession refuses an asynchronous replica only for the GTIDs that this agent has seen. It
-    // sees those of a session's own votes only with the next mark.
+    // Succession rejects a promoted asynchronous replica only if it lacks GTIDs that this agent has
+    // seen. The agent sees the GTIDs of votes from application sessions only at the next history
+    // mark.
     const bool may_have_replica = !executed.empty() && succession_.MayHaveReplica(connection_);
     report->session_positions =
         !may_have_replica || (report->synchronous && WaitsForReplica(connection_));

@@ -33,7 +33,7 @@ class HistoryCheck {
   IdentityReader& identity_;
   Succession& succession_;
   const ConnectOptions& options_;
-  bool missing_ = false;         // The table.
+  bool missing_ = false;         // The table assent_history does not exist.
   bool may_not_create_ = false;  // Only a new session sees a grant on the database.
 };
 

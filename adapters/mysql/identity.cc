@@ -15,14 +15,14 @@ constexpr char kPreparer[] = " conn=";
 constexpr std::string_view kGtid = " gtid=";
 constexpr std::string_view kUuid = "uuid=";
 
-// Empty: of MariaDB.
+// Empty for a MariaDB server.
 std::string UuidOf(std::string_view server) {
   if (!server.starts_with(kUuid)) return "";
   server.remove_prefix(kUuid.size());
   return std::string(server.substr(0, server.find(' ')));
 }
 
-// Takes `word` and what stands behind it off the end.
+// Truncates the evidence at the last occurrence of `word`, and returns the text after `word`.
 std::string TakeEnd(std::string_view word, Evidence* evidence) {
   const size_t at = evidence->rfind(word);
   if (at == Evidence::npos) return "";
@@ -113,7 +113,8 @@ Result<std::string> IdentityReader::FromTable(Connection& connection) {
   auto* error = std::get_if<SqlError>(&read);
   if (error != nullptr && error->number != kErNoSuchTable) return NoIdentity(options_, *error);
   if (error != nullptr || std::get<std::vector<Row>>(read).empty()) {
-    // Several agents may come here at once: the key lets one of their UUIDs win, and all read it.
+    // Several agents may do this concurrently. The primary key admits only one UUID, which all of
+    // them then read.
     for (const std::string& sql :
          {"CREATE TABLE IF NOT EXISTS " + table +
               " (one TINYINT NOT NULL PRIMARY KEY, id CHAR(36) CHARACTER SET ascii NOT NULL)"

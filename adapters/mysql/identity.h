@@ -1,5 +1,5 @@
-// Which data stands behind a connection: the name that evidence carries, so that nobody believes an
-// absence seen on another server.
+// Identifies the data set that a connection reaches. The evidence of a vote includes this identity,
+// so that a branch's absence on another server is not mistaken for an outcome.
 #pragma once
 
 #include <optional>
@@ -13,48 +13,52 @@
 
 namespace assent::adapters::mysql {
 
-// MySQL has server_uuid. MariaDB has nothing of the kind (10.11), and host name, port or data
-// directory survive the loss of the data they would name. So it is the configured identity or, if
-// there is none, a random UUID in the table assent_identity of the resource's database, made at the
-// first connection: restored or emptied data answers with another UUID, or an older state of this
-// one. A replica copies the table; that it is one is checked apart (finish.h).
+// On MySQL the identity is server_uuid. MariaDB 10.11 has no equivalent, and the host name, port
+// and data directory stay the same when the data is lost. Its identity is therefore the configured
+// one or, by default, a random UUID in this table of the resource's database, created on first use.
+// An emptied or restored database has another UUID, or the same UUID with older data. A replica has
+// a copy of the table, so replicas are detected separately (primary.h).
 inline constexpr char kIdentityTable[] = "assent_identity";
 
-// The evidence of a vote also says whether the branch has written its witness (witness.h), names
-// the connection that prepared, where the branch stays tied to it, so that a finisher can tell when
-// it is gone (detached.h), and says whether the application holds it:
-// "id=<identity> witness=row gtid=0-4-17 conn=<connection id>@<start of the server> app=finishes".
-// The GTID is that of the prepare (gtid.h) or, of app-held branches, the last when they were found;
-// without the uuid where that is the server's.
+// The parsed evidence of a vote:
 //
-// Agents that know no witnesses, or no GTIDs, take those words for a part of the identity: they
-// still finish what is listed, and wait instead of judging what is not.
+// "id=<identity> witness=row gtid=0-4-17 conn=<connection id>@<server start time> app=finishes"
+//
+// - witness: the branch has written its witness row (witness.h).
+// - gtid: the GTID of the prepare (gtid.h) or, for an app-held branch, the server's latest GTID
+//   when the branch was looked up. The uuid is omitted if it is the server's own.
+// - conn: the preparing connection, if the branch stays attached to it, so that a finisher can
+//   detect when that session has ended (detached.h).
+// - app: the application holds the branch.
+//
+// Agents that predate witnesses or GTIDs parse those fields as part of the identity. They still
+// finish listed branches, but wait instead of determining the outcome of an unlisted branch.
 struct VoteEvidence {
-  Evidence server;   // Empty: it was no vote (FinishSession::SessionEvidence, or none at all).
-  std::string uuid;  // That it names. Empty: MariaDB.
+  Evidence server;   // Empty without a vote (FinishSession::SessionEvidence, or no evidence).
+  std::string uuid;  // The server_uuid in `server`; empty on MariaDB.
   bool witness = false;
-  std::string gtid;  // In full. Empty: it has none, or nobody knows.
+  std::string gtid;  // Unabbreviated. Empty if the branch has no GTID, or it is unknown.
   std::optional<Preparer> preparer;
   Holder holder = Holder::kAgent;
 };
 Evidence WithWitness(const Evidence& server);
-// Behind the witness, if there is one. An empty `gtid` adds nothing.
+// Apply after WithWitness, if that is used. An empty `gtid` adds nothing.
 Evidence WithGtid(const Evidence& server, std::string_view gtid);
-// Behind both.
+// Apply after WithWitness and WithGtid.
 Evidence WithPreparer(const Evidence& server, const Preparer& preparer);
-// Evidence of a scan, or none at all, has no preparer.
+// Empty evidence and evidence from a recovery scan have no preparer.
 VoteEvidence ParseEvidence(const Evidence& evidence);
 
-// One for each connection; reads once. Refers to the options. Not thread-safe.
+// One for each connection. Caches the identity. `options` must outlive it. Not thread-safe.
 class IdentityReader {
  public:
   explicit IdentityReader(const ConnectOptions& options) : options_(options) {}
 
-  // FAILED_PRECONDITION or PERMISSION_DENIED with the remedy when there is none and it can't be
-  // made; UNAVAILABLE when the connection is lost.
+  // Returns FAILED_PRECONDITION or PERMISSION_DENIED, with the remedy, if the identity can't be
+  // read or created; UNAVAILABLE if the connection is lost.
   Result<std::string> Read(Connection& connection);
 
-  // "uuid=<server_uuid>" or "id=<identity>": which server. Errors as Read.
+  // The server field of evidence: "uuid=<server_uuid>" or "id=<identity>". Fails like Read.
   Result<Evidence> ReadEvidence(Connection& connection);
 
  private:

@@ -68,11 +68,11 @@ struct Session {
 };
 struct Transaction {
   std::string id;
-  uint64_t session = 0;  // 0: it has none.
+  uint64_t session = 0;  // 0 if the transaction has no session.
   uint64_t rows_locked = 0;
 };
 struct Wait {
-  std::string holder;  // Transaction.
+  std::string holder;  // The id of the blocking transaction.
   uint64_t session = 0;
   std::chrono::seconds waiting{};
   HeldLock lock;  // The lock that it waits for.

@@ -16,7 +16,7 @@ size_t SizeOf(const Value& value) {
 
 bool LimitedRows::Refuse(std::string why) {
   too_large_ = std::move(why);
-  sets_.clear();  // The rest may take a while to pass.
+  sets_.clear();  // Free the memory now: draining the remaining rows may take a while.
   return false;
 }
 

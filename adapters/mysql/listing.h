@@ -22,7 +22,7 @@ struct Listing {
   std::string unidentified;
   std::vector<std::string> trials;  // In the format of adapters/common/trial.h.
   // ---- Set only by ListAndProve ----
-  std::string executed;  // The result of ExecutedQuestion; includes the GTIDs of these branches.
+  std::string executed;  // From ExecutedGtidsQuery; includes the GTIDs of these branches.
   Why why_not_primary;
 };
 

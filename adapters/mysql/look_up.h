@@ -15,7 +15,7 @@ struct Look {
   std::string cluster;
   std::string resource;
   Evidence server;            // "id=<identity> gtid=0-4-17"
-  std::string rights_remedy;  // Why app-held branches can't be ended here; empty: they can.
+  std::string rights_remedy;  // Why app-held branches can't be finished; empty if they can.
   // The prepared branches of this cluster and resource, by transaction.
   std::unordered_map<Gtrid, std::vector<Gid>> listed;
 };

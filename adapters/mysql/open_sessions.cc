@@ -15,7 +15,7 @@ namespace assent::adapters::mysql {
 namespace {
 
 constexpr int kErXaDupid = 1440;
-// Per sample: suspects to look for although their sessions show no old transaction.
+// The maximum number of suspects checked per sample whose sessions show no old transaction.
 constexpr size_t kUnlikelyMax = 200;
 constexpr char kUnknownSession[] = "unknown";
 
@@ -70,7 +70,7 @@ Result<SessionFinder::Sessions> SessionFinder::Transactions() {
   return sessions;
 }
 
-// The performance schema shows them by default on MySQL, but not on MariaDB.
+// The performance schema shows the XIDs of open branches by default on MySQL, but not on MariaDB.
 Result<std::map<Gid, std::string>> SessionFinder::ShownBranches(
     const std::map<Gid, std::string>& local_names) {
   const auto rows = QueryIfPermitted(

@@ -27,7 +27,7 @@ class SessionFinder {
   Result<std::vector<Row>> QueryIfPermitted(const std::string& sql);
   Result<Sessions> Transactions();
   Result<std::map<Gid, std::string>> ShownBranches(const std::map<Gid, std::string>& local_names);
-  // `name`: its local name, or empty.
+  // `name` is the branch's local name, or empty.
   Result<bool> Exists(const Gid& gid, const std::string& name);
 
   Connection& connection_;

@@ -14,7 +14,7 @@ namespace assent::adapters::mysql {
 
 struct Origin {
   enum class Kind {
-    kHere,       // On this server, or this server has taken over with it.
+    kHere,       // On this server, or on a predecessor from which this server received it.
     kElsewhere,  // On another server, as far as is known: absence proves nothing.
     kLost,       // This server has taken over, and never received it.
     kUnsure,     // This server has taken over, and whether it received it is unknown.

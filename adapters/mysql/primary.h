@@ -31,7 +31,7 @@ std::vector<std::string> PrimaryQuestions(const ServerFacts& facts);
 Why WhyNotPrimaryBy(const ServerFacts& facts,
                     const std::vector<std::variant<std::vector<Row>, SqlError>>& answers);
 
-// Both in one round trip. On connections of Purpose::kFinish.
+// Runs PrimaryQueries in one round trip and interprets the results. Requires Purpose::kFinish.
 Why WhyNotPrimary(Connection& connection);
 
 // The same on a connection of Purpose::kWork, in two round trips.

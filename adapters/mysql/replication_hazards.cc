@@ -80,7 +80,7 @@ void CheckSemiSync(Connection& connection, ProbeReport* report) {
                                       " = ON. Commits then wait while no replica is connected";
   constexpr uint64_t kDayMs = 86'400'000;
   if (values[prefix + "enabled"] != "ON") {
-    // These do not fail over through the binary log's replicas.
+    // Group replication and Aurora do not fail over to binary log replicas.
     if (!values["group_replication_group_name"].empty() || values.contains("aurora_version"))
       return;
     add("asynchronous: semi-synchronous replication is off",
@@ -206,7 +206,7 @@ void CheckReplication(Connection& connection, const ConnectOptions& options, Pro
 
   std::vector<std::string> keyless;
   const Status searched = FindKeylessTables(options, &keyless);
-  // Only advice: no branch may ever change these tables, as with those of a migration tool.
+  // Only advice: branches might never change these tables, such as those of a migration tool.
   if (!keyless.empty()) {
     report->findings.push_back(
         {.name = "tables without a primary key",

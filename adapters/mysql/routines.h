@@ -32,7 +32,8 @@ class Routines {
                const std::vector<Binding>& bindings, size_t verbs);
   // Notes that the next statement of the work last passed to For has succeeded on its own.
   void StepWentWell();
-  // Makes that work run statement by statement until the session is reset.
+  // Makes that work run statement by statement, until the session is reset or `times_` reaches its
+  // size limit and is cleared.
   void RuleOut(Connection& connection);
   // Later statements are no longer part of that work.
   void WorkOver();

@@ -18,7 +18,7 @@ class Connection;
 struct ServerFacts {
   Flavour flavour = Flavour::kMysql;
   std::string version;  // "10.11.19-MariaDB-..."
-  // The server's own id: a proxy may assign different ones.
+  // The id that the server assigned to the connection. A proxy may report a different one.
   uint64_t connection_id = 0;
   // Seconds since 1970. The same for all connections of one server run, even after a clock change:
   // UPTIME is the server's current time minus this value, and both are read in one statement.

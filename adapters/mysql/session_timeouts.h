@@ -18,7 +18,7 @@ std::string SilenceAssignments(const ServerFacts& facts, std::chrono::seconds li
 // Valid until the session is reset. Not thread-safe.
 class SessionTimeouts {
  public:
-  // A statement_timeout of zero leaves the session's own.
+  // A statement_timeout of zero leaves the session's setting unchanged.
   std::optional<SqlError> Apply(Connection& connection, const StartOptions& options,
                                 std::chrono::milliseconds statement_timeout);
   // MariaDB would apply the statement timeout to XA PREPARE and XA COMMIT too.

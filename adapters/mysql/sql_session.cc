@@ -35,7 +35,7 @@ class MysqlSqlSession final : public SqlSession {
   explicit MysqlSqlSession(std::unique_ptr<Connection> connection)
       : connection_(std::move(connection)) {}
 
-  // Commits are durable because Probe insists on the server-wide settings.
+  // Commits are durable because Probe requires the server-wide durability settings.
   std::optional<WorkError> SetUp() {
     const std::string timeout_ms = std::to_string(connection_->options().finish_timeout.count());
     const std::string limit = connection_->facts().flavour == Flavour::kMariadb

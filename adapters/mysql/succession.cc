@@ -67,7 +67,7 @@ std::variant<std::optional<std::string>, SqlError> Succession::WhyNot(Connection
     prepared = prepared_;
   }
   for (const Noted& one : prepared) wanted += "," + one.gtid;
-  // Of a first server nothing is wanted.
+  // For the first server, `wanted` is empty.
   auto asked = connection.Query(ExecutedQuestion(Flavour::kMysql) + ", GTID_SUBTRACT('" + wanted +
                                 "', @@global.gtid_executed)");
   if (auto* error = std::get_if<SqlError>(&asked)) return std::move(*error);
@@ -88,7 +88,7 @@ std::variant<std::optional<std::string>, SqlError> Succession::WhyNot(Connection
     return Lacking(before, here, missing, branches);
   }
   MutexLock lock(mutex_);
-  if (uuid_ != before) return std::nullopt;  // Another session has found out the same.
+  if (uuid_ != before) return std::nullopt;  // Another session has accepted a server meanwhile.
   if (!before.empty()) predecessors_.push_back(before);
   uuid_ = here;
   executed_ = std::move(executed);

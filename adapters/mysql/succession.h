@@ -1,6 +1,7 @@
-// Which MySQL a resource works on, and whether another one that answers at its address has taken
-// over with all that was there. A promoted replica has another server_uuid, and so has a server
-// with other data: GTIDs tell them apart. (MariaDB's configured identity moves with the data.)
+// Tracks the MySQL server of a resource, and checks whether a new server at the same address has
+// taken over without data loss. A promoted replica and a server with unrelated data both have a
+// different server_uuid; their GTIDs distinguish them. (On MariaDB the identity stays the same
+// after a failover.)
 #pragma once
 
 #include <deque>
@@ -15,32 +16,34 @@
 
 namespace assent::adapters::mysql {
 
-// For all sessions of a resource. In memory: an agent that starts takes the server that it finds.
-// Thread-safe.
+// Shared by all sessions of a resource. Not persistent: a restarted agent accepts the first server
+// that it reaches. Thread-safe.
 class Succession {
  public:
-  // Replicas receive in order: one that has these has what was prepared before them.
+  // The number of recent prepares to keep. Replicas receive transactions in order, so a replica
+  // that has these also has all earlier ones.
   static constexpr size_t kPreparedMax = 1'000;
 
-  // A branch of ours was prepared.
+  // Records the GTID of a branch that this agent has prepared.
   void Prepared(const std::string& gtid, const Gid& gid) EXCLUDES(mutex_);
-  // What the server had executed when it listed branches that others have prepared.
+  // Records the server's executed GTIDs, which cover the branches that applications have prepared.
   void Executed(const ServerFacts& facts, const std::string& gtids) EXCLUDES(mutex_);
 
   // Whether this server has had a replica since the agent started, or may have one. A replica that
   // is disconnected now may still be promoted.
   bool MayHaveReplica(Connection& connection) EXCLUDES(mutex_);
 
-  // Why the resource must not go on here, and what to do; nothing: this is its server, or has just
-  // proved to be the successor.
+  // Returns the reason, with the remedy, why the resource must not use the connected server.
+  // Returns nullopt for the current server, and for the first server or a verified successor, which
+  // then becomes the current server.
   std::variant<std::optional<std::string>, SqlError> WhyNot(Connection& connection)
       EXCLUDES(mutex_);
 
-  // The resource works on `uuid`, or nobody has said where yet.
+  // Whether `uuid` is the current server, or no server is known yet.
   bool IsServer(const std::string& uuid) const EXCLUDES(mutex_);
-  // The server_uuid of those that had the resource before, oldest first.
+  // The server_uuid of each earlier server of the resource, oldest first.
   std::vector<std::string> Predecessors() const EXCLUDES(mutex_);
-  // It works on `uuid`, which has taken over from `before`.
+  // Whether `uuid` is the current server, and `before` is one of its predecessors.
   bool HasFollowed(const std::string& uuid, const std::string& before) const EXCLUDES(mutex_);
 
  private:
@@ -50,10 +53,10 @@ class Succession {
   };
 
   mutable Mutex mutex_;
-  std::string uuid_ GUARDED_BY(mutex_);  // Empty: of MariaDB, or not known yet.
-  // A set of GTIDs that a successor must have; empty: the server gives out none.
+  std::string uuid_ GUARDED_BY(mutex_);  // The current server; empty on MariaDB or if unknown.
+  // The GTID set that a successor must have; empty if the server assigns no GTIDs.
   std::string executed_ GUARDED_BY(mutex_);
-  std::deque<Noted> prepared_ GUARDED_BY(mutex_);  // Since then, oldest first.
+  std::deque<Noted> prepared_ GUARDED_BY(mutex_);  // Also required of a successor. Oldest first.
   std::vector<std::string> predecessors_ GUARDED_BY(mutex_);
   std::string replicated_uuid_ GUARDED_BY(mutex_);  // The last server that was seen with a replica.
 };

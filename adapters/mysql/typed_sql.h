@@ -11,8 +11,8 @@
 
 namespace assent::adapters::mysql {
 
-// The text to prepare for `sql`. `types` is Binding::types(). Returns `sql` unchanged if it is no
-// INSERT, UPDATE, DELETE or REPLACE, or if its placeholders can't be located with certainty.
+// The text to prepare for `sql`. `types` is Binding::types(). Returns `sql` unchanged if it is not
+// an INSERT, UPDATE, DELETE or REPLACE, or if its placeholders can't be located with certainty.
 std::string TypedSql(std::string_view sql, std::string_view types);
 
 }  // namespace assent::adapters::mysql

@@ -43,7 +43,7 @@ class Binding {
   size_t size() const { return binds_.size(); }
   // The total size of the values.
   size_t bytes() const { return bytes_; }
-  // One byte for the type of each.
+  // One type byte for each parameter.
   const std::string& types() const { return types_; }
 
  private:

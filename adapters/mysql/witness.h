@@ -31,7 +31,8 @@ enum class Ending {
 // not wait for locks.
 std::variant<Ending, SqlError> AskWitness(Connection& connection, const ConnectOptions& options,
                                           const Gid& gid, bool written);
-// Whether the row exists. That is proof on any server, because the branch's data came with it.
+// Whether the row exists. That proves the commit on any server, because the row is replicated in
+// the same transaction as the branch's data.
 bool ShowsCommit(const std::variant<Ending, SqlError>& asked);
 
 // Creates the table if this user may, and reports that in `made`. Returns nullopt if its rows can

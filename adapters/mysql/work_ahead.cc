@@ -81,7 +81,7 @@ std::optional<WorkError> MysqlWorkSession::StartAhead(const Announced& work,
     connection_->tracked() = {};  // Ignore the adapter's own changes.
     progress = routine->Run(*connection_, bindings, verbs);
   }
-  // Its EXECUTE IMMEDIATE counts against the limit too.
+  // The routine's EXECUTE IMMEDIATE also counts against max_prepared_stmt_count.
   const bool no_room = progress.error && progress.error->number == kErTooManyPrepared;
   if (no_room) shared_->quota.Exhausted();
   if (!progress.began) {

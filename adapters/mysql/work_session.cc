@@ -120,7 +120,7 @@ std::optional<WorkError> MysqlWorkSession::SetUp(const std::string& defaults_bef
     return unfit;
   auto evidence = identity_.ReadEvidence(*connection_);
   if (!evidence.ok()) {
-    // Without it a vote would carry no evidence, and an absence could never be judged.
+    // Without the identity, a vote has no evidence with which to interpret a later absence.
     Code code = evidence.status().code();
     return WorkError{.cause = code == Code::kUnavailable        ? Cause::kUnavailable
                               : code == Code::kPermissionDenied ? Cause::kPermission
@@ -224,7 +224,7 @@ std::optional<WorkError> MysqlWorkSession::Begin(const StartOptions& options) {
     failed = connection_->Run(snapshot_ ? "START TRANSACTION WITH CONSISTENT SNAPSHOT"
                                         : "XA START " + LiteralOf());
   if (!failed && ordered_) failed = connection_->Run(InnodbOrderSql(gid_));
-  // The branch must write its row, so a savepoint takes the place of READ ONLY.
+  // The branch must write its row for the commit order guard, so a savepoint replaces READ ONLY.
   if (!failed && ordered_ && read_only_) failed = connection_->Run("SAVEPOINT assent_reader");
   if (failed) return ordered_ ? ErrorOf(*failed, "XA START " + LiteralOf()) : StartFailed(*failed);
   if (!snapshot_) return std::nullopt;
@@ -329,7 +329,8 @@ std::optional<WorkError> MysqlWorkSession::Mark(const std::string& sql, bool kee
 WorkError MysqlWorkSession::Failed(const std::string& sql, const StatementFailure& failure,
                                    bool keep_on_error, bool savepoint) {
   WorkError error = ErrorOf(failure.error, "statement failed");
-  // The server continues after most failures; we don't, so that all databases behave alike.
+  // The server keeps the transaction usable after most failures. The adapter fails the branch
+  // instead, so that all databases behave alike.
   bool dooms = !keep_on_error || EndsBranch(failure.error, facts().rollback_on_timeout) ||
                (failure.took_effect && !savepoint);
   // The server has already undone a failed query, and a rollback would replace its diagnostics.

@@ -109,7 +109,7 @@ class MysqlWorkSession final : public WorkSession {
   // If it returns no error and leaves `ahead_` unset, no branch has begun.
   std::optional<WorkError> StartAhead(const Announced& work, const StartOptions& options);
   std::variant<ResultSet, WorkError> ExecuteAhead(Ahead& ahead, const std::string& sql);
-  // Like LookAfter, for a branch that is already prepared.
+  // Like CheckEffects, for a branch that is already prepared.
   std::optional<WorkError> LookAfterPrepared(const std::string& sql,
                                              std::chrono::steady_clock::time_point begun);
 
@@ -135,7 +135,7 @@ class MysqlWorkSession final : public WorkSession {
   // server when the sink rejects further rows, and may then be undone.
   std::variant<Ran, WorkError> Perform(const std::string& sql, const std::vector<Value>& parameters,
                                        bool keep_on_error, RowSink& sink, bool may_interrupt);
-  // Why a statement must not be sent, if so.
+  // Returns an error if the statement must not be sent; otherwise readies the session for it.
   std::optional<WorkError> Refuse(const std::string& sql, bool keep_on_error);
   // Sets a savepoint if the server would not undo the statement itself; *savepoint reports that.
   std::optional<WorkError> Mark(const std::string& sql, bool keep_on_error, bool* savepoint);
