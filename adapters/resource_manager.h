@@ -199,8 +199,8 @@ class WorkSession {
     (void)prepare;
   }
 
-  // The network may have silently dropped a session that has been idle for longer. Start then sends
-  // no announced work, so that the branch can be retried on another session.
+  // The network may have silently dropped a session that has been idle for longer. On PostgreSQL,
+  // Start then sends no announced work, so that the branch can be retried on another session.
   static constexpr std::chrono::seconds kSurelyThere{60};
 
   // Begins a branch. After an error the session is clean again, or session_lost.
@@ -218,8 +218,8 @@ class WorkSession {
 
   // Like Execute, for a result of any size: only a small part of it is buffered at a time. A
   // failure of the statement is returned in the result. A sink that rejects further rows ends the
-  // statement early: the error is NotWanted, even with keep_on_error, and the branch can only roll
-  // back; the session is then idle, or the error has session_lost. An error of the call itself
+  // statement early: the error is RowsRejected, even with keep_on_error, and the branch can only
+  // roll back; the session is then idle, or the error has session_lost. An error of the call itself
   // (UNIMPLEMENTED) means that nothing was sent.
   //
   // The default implementation calls Execute, so the statement completes regardless of the sink.
@@ -272,7 +272,7 @@ struct AppHeldBranch {
   // A lower bound on the age of connection_id. On a server with a shorter uptime, that id does not
   // name the branch's session.
   std::chrono::milliseconds age{0};
-  std::string local_name{};  // Of a promoted branch that OpenSessions looks for.
+  std::string local_name{};  // Set for a promoted branch that OpenSessions looks for.
 };
 
 // One operation of phase two.
@@ -308,7 +308,7 @@ class FinishSession {
     return order.decision == Decision::kCommit ? Commit(order.gid, order.evidence, order.journal)
                                                : Rollback(order.gid, order.evidence);
   }
-  // FinishAll runs up to TakesAtOnce orders in one round trip, and returns their results in order.
+  // FinishAll runs up to BatchSizeMax orders in one round trip, and returns their results in order.
   virtual size_t TakesAtOnce() const { return 1; }
   virtual std::vector<FinishAnswer> FinishAll(const std::vector<FinishOrder>& orders) {
     return {End(orders.front())};
@@ -484,8 +484,9 @@ struct InspectRequest {
   // of queries does not depend on the number of branches. Fails if any of those queries fails.
   bool endings_only = false;
   std::chrono::milliseconds limit{1'500};  // The server's time limit for each query.
-  // Their evidence is that of one-phase commits (Kind::commit_in_one_phase). kAttached then means
-  // that the transaction is still open, and kUnknown that its outcome can never be proved.
+  // The evidence in `branches` is that of one-phase commits (Kind::commit_in_one_phase). kAttached
+  // then means that the transaction is still open, and kUnknown that its outcome can never be
+  // proved.
   bool one_phase = false;
 };
 
@@ -507,7 +508,7 @@ class Snapshot {
 class OrderGuard {
  public:
   virtual ~OrderGuard() = default;
-  // Whether its table exists. Changes nothing.
+  // Whether the guard's table exists. Changes nothing.
   virtual Result<bool> IsInstalled() = 0;
   virtual Status Install() = 0;
   // Establishes or continues the guard. Call it several times a second.

@@ -19,7 +19,7 @@ struct BranchTerms {
   bool plans = false;
   FinishingAgent agent{};
   std::optional<Promotion> promotion{};
-  // Set if the resource has an outbox: its database, which PostgreSQL does not need.
+  // Set if the resource has an outbox: the name of its database, which PostgreSQL does not need.
   std::optional<std::string> outbox{};
 };
 

@@ -30,8 +30,9 @@ class CurrentServer {
   // first listing can have been prepared on the previous server.
   void NoteListing(MonotonicTime moved_at, const std::vector<Gid>& prepared) EXCLUDES(mutex_);
   bool MayBeInherited(const Gid& gid) EXCLUDES(mutex_);
-  // The identity of the server of the coordinators' current generation; empty if that is not this
-  // one. Branches of the servers that it has replaced can no longer be finished there.
+  // The server's identity if the coordinators have accepted it as the resource's current
+  // generation; otherwise empty. Branches of the servers that it has replaced can no longer be
+  // finished.
   void set_accepted(std::string identity) EXCLUDES(mutex_) {
     MutexLock lock(mutex_);
     accepted_ = std::move(identity);

@@ -103,7 +103,7 @@ Status ReadUrlAddress(std::string_view address, DatabaseUrl* url) {
 }
 
 Status ReadUrlQuery(std::string_view query, DatabaseUrl* url) {
-  // What precedes an '@' or follows a password may be the rest of an unencoded password.
+  // Text before an '@' or after a password may be the rest of an unencoded password.
   bool may_quote = query.find('@') == kNowhere;
   for (int number = 1; !query.empty(); ++number) {
     const auto [parameter, rest] = SplitAt('&', query);
@@ -223,7 +223,7 @@ Status CompleteDatabaseUrl(DatabaseUrl* url) {
     return InvalidArgument("the URL names no database; add /DATABASE after the host");
   }
   const bool postgres = url->kind == "postgresql";
-  // The URL must lead to the server that it leads to in psql.
+  // Apply libpq's environment variables, so that the URL selects the same server as in psql.
   const struct {
     bool omitted;
     const char *parameter, *variable;

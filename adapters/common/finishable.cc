@@ -65,7 +65,7 @@ void RequireFinishableOnPostgres(const FinishingAgent& agent, BranchStatements* 
   if (key == std::string::npos) return;
   const std::string oid = agent.identity.substr(key + kDatabaseKey.size());
   if (oid.empty() || oid.find_first_not_of("0123456789") != std::string::npos) return;
-  // A user name that only a pooler knows is no role; the vote remains the only check then.
+  // A user name that exists only in a pooler is not a role. Only the vote checks membership then.
   const std::string name = "quote_ident(" + PortableTextSql(agent.user) + ")";
   const std::string role = "to_regrole(" + name + ")::oid";
   const uint64_t version = agent.verified_session ? MajorVersion(agent.server) : 0;

@@ -48,7 +48,7 @@ BranchStatements XaStatements(const Gid& gid) {
   const std::string id = XaLiteral(gid);
   return {.begin = {"XA START " + id},
           .prepare = {"XA END " + id, "XA PREPARE " + id},
-          // XA ROLLBACK of an active branch is refused: END comes first.
+          // The server refuses XA ROLLBACK of an active branch, so XA END comes first.
           .abandon = {"XA END " + id, "XA ROLLBACK " + id},
           .commit = "XA COMMIT " + id,
           .rollback = "XA ROLLBACK " + id,
@@ -102,7 +102,7 @@ constexpr std::array<Kind, 3> kKinds{{
      .vote_itself = MariadbVotesItself,
      .later_evidence = LaterMariadbEvidence,
      .read_position = ReadMariadbPosition,
-     // Shows gids as COMMIT and ROLLBACK want them.
+     // Shows gids in the syntax that XA COMMIT and XA ROLLBACK accept.
      .hand_sql = [](const Gid& gid) { return XaHandSql("XA RECOVER FORMAT='SQL';", gid); },
      .needs_local_name = true,
      .promote = PromoteOnXa,

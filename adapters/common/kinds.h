@@ -1,5 +1,5 @@
-// The kinds of databases, each described once: all that is true of a kind without a connection and
-// without its client library. What opens one is in adapters/make_resource_manager.cc.
+// Describes each kind of database: the properties and SQL that need neither a connection nor a
+// client library. adapters/make_resource_manager.cc creates the adapters.
 #pragma once
 
 #include <chrono>
@@ -14,7 +14,7 @@
 
 namespace assent::adapters {
 
-// As assent.v1.BranchSteps.
+// Mirrors assent.v1.BranchSteps.
 struct BranchSteps {
   bool serializable = false;
   bool tied_to_session = false;
@@ -37,16 +37,15 @@ struct BranchSteps {
   std::string position;
 };
 
-// The SQL of each step of a branch that an application holds on a session of its own
-// (docs/internals/protocols.md 5); as assent.v1.BranchStatements. Gids hold nothing that needs
-// quoting.
+// The SQL for each step of an app-held branch (docs/internals/protocols.md 5). Mirrors
+// assent.v1.BranchStatements. Gids contain no character that needs escaping.
 struct BranchStatements {
-  std::vector<std::string> begin;    // Before the first work.
-  std::vector<std::string> prepare;  // After the last.
-  std::vector<std::string> abandon;  // Instead of prepare.
-  std::string commit;                // Of the prepared branch, after COMMITTED.
-  std::string rollback;              // Of the prepared branch, after ABORTED.
-  // Of a session that votes for itself; as the fields of assent.v1.BranchStatements.
+  std::vector<std::string> begin;    // Before the application's first statement.
+  std::vector<std::string> prepare;  // After its last statement.
+  std::vector<std::string> abandon;  // Rolls back the branch instead of preparing it.
+  std::string commit;                // Commits the prepared branch, after COMMITTED.
+  std::string rollback;              // Rolls back the prepared branch, after ABORTED.
+  // Set for a session that votes for itself; see assent.v1.BranchStatements.
   std::string mark{};
   bool prepare_tells = false;
   // These fail on a server that is not the primary.
@@ -75,9 +74,9 @@ struct SessionMark {
 
 // When a session's own vote needs a position.
 enum class PositionNeed : uint8_t {
-  kToProveFailover,  // While commits wait for a replica, unless no agent could vote instead.
-  kWithStandby,      // While commits wait for a replica: it also shows that the wait has ended.
-  kAlways,           // Its query also checks the mark.
+  kToProveFailover,  // With synchronous replication, unless no agent could vote instead.
+  kWithStandby,      // With synchronous replication: it also shows that the wait has ended.
+  kAlways,           // The position query also checks the mark.
 };
 
 // The agent that has to finish a branch.
@@ -85,7 +84,7 @@ struct FinishingAgent {
   std::string user{};      // Empty: unknown.
   std::string identity{};  // As in ProbeReport.
   std::string server{};    // As in ProbeReport.
-  // It has verified that the branch's session is on this run of this database.
+  // The agent has verified that the branch's session is on this run of this database.
   bool verified_session = false;
 };
 
@@ -95,7 +94,7 @@ struct Promotion {
   std::string database;    // Contains the table assent_names.
 };
 
-// The SQL by which a person looks at a prepared branch, or ends it.
+// The SQL with which an operator inspects or finishes a prepared branch.
 struct HandSql {
   std::string inspect;
   std::string commit;
@@ -104,39 +103,39 @@ struct HandSql {
 
 struct Kind {
   std::string_view name;  // In configuration and in the protocols.
-  // As people write it, and as ProbeReport.server begins.
+  // The display name, which is also the prefix of ProbeReport::server.
   std::string_view product;
-  // A prepared branch stays tied to its session, whatever is configured. (Where a setting decides,
-  // ProbeReport.ties_prepared tells.)
+  // A prepared branch stays attached to its session in every configuration. If that depends on a
+  // setting, ProbeReport::ties_prepared reports it.
   bool always_ties_prepared = false;
-  // The server can tell what became of a prepared branch after it was ended.
+  // The server can report the outcome of a prepared branch after it has ended.
   bool remembers_ended = false;
-  std::string_view session_id_sql;  // How a session learns what the server calls it.
+  std::string_view session_id_sql;  // Returns the server's id for the current session.
 
   BranchStatements (*statements)(const Gid& gid) = nullptr;
-  // Derives BranchStatements::steps, after all of the functions below.
+  // Derives BranchStatements::steps. Call it after commit_in_one_phase and the functions that
+  // precede that one, and before promote and add_seal.
   void (*add_steps)(const Gid& gid, BranchStatements* to) = nullptr;
-  // Changes them for a serializable transaction, before any of the functions below.
+  // Adapts the statements to a serializable transaction. Call it before the functions below.
   void (*order_commit)(const Gid& gid, BranchStatements* to) = nullptr;
   // Makes `prepare` fail before it prepares a branch that this agent could not finish. Null: any
   // agent of the server can. Call it after vote_itself.
   void (*require_finishable)(const FinishingAgent& agent, BranchStatements* to) = nullptr;
-  // Changes them, as `statements` made them, for a session that votes for itself. Null: none of
-  // this kind can.
+  // Adapts the statements to a session that votes for itself. Null: sessions of this kind can't.
   void (*vote_itself)(const Gid& gid, const SessionMark& mark, BranchStatements* to) = nullptr;
-  // Such a session can only vote if its driver hands on what a statement answers.
+  // Such a session can vote only if its driver returns the result of a statement.
   bool vote_needs_answer = false;
   PositionNeed position_need = PositionNeed::kToProveFailover;
-  // From the evidence of its first vote, which its agent gave: that of the next ones, where "{}"
-  // stands for what `prepare` tells.
+  // Derives the evidence of a session's later votes from that of its first vote, which an agent
+  // cast. In the result, "{}" is a placeholder for the token that `prepare` returns.
   std::string (*later_evidence)(const std::string& evidence) = nullptr;
   // Converts Ticket.position to history::Stamp::position, and adds it to the evidence if agents
   // read it there. Idempotent. Returns nothing for a malformed token.
   std::optional<std::string> (*read_position)(std::string_view token,
                                               std::string* evidence) = nullptr;
 
-  // Adds the statements of a one-phase commit, after the two functions above. Null: the database
-  // keeps no evidence of one.
+  // Adds the statements of a one-phase commit. Call it after vote_itself and require_finishable.
+  // Null: the database keeps no evidence of such a commit.
   void (*commit_in_one_phase)(const Gid& gid, BranchStatements* to) = nullptr;
   HandSql (*hand_sql)(const Gid& gid) = nullptr;
   // BranchStatements::tag for a branch with this much time left. Null: agents need no tag.
@@ -169,13 +168,13 @@ inline constexpr std::string_view kPostgresTagTable = "pg_catalog.pg_transform";
 // Makes PostgreSQL end a session that stays idle in its transaction until after the deadline.
 std::string PostgresIdleLimit(std::chrono::nanoseconds remaining);
 
-// What a configuration means that names no kind.
+// Applies if the configuration names no kind.
 inline constexpr std::string_view kDefaultKind = "postgresql";
 
 std::span<const Kind> Kinds();
 // Null if no kind has this name.
 const Kind* FindKind(std::string_view name);
-// By what a probed server calls itself ("MariaDB 10.11.19"). Null if no kind's product does.
+// Finds the kind by ProbeReport::server ("MariaDB 10.11.19"). Null if no product matches.
 const Kind* KindOfServer(std::string_view server);
 std::vector<std::string> KindNames();
 

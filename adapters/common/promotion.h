@@ -23,7 +23,7 @@ std::string NamesTable(const std::string& database);
 std::string WithLocalName(const std::string& name, const std::string& evidence);
 // Removes that name and returns it. Empty if there is none.
 std::string TakeLocalName(std::string* evidence);
-// Kind::hand_sql, with the local name if the evidence has one.
+// Kind::manual_sql, with the local name if the evidence has one.
 HandSql HandSqlOf(const Kind& kind, const Gid& gid, std::string evidence);
 
 // INVALID_ARGUMENT if this kind of database needs a local name and `local_name` is empty.

@@ -22,7 +22,7 @@ std::string XaSealSql(const Gtrid& gtrid, const std::string& database) {
   return Concat({"CALL `", quoted, "`.assent_seal('", ToString(gtrid), "')"});
 }
 
-// The condition spares applications that never publish the EXECUTE privilege. MySQL has no
+// With the condition, applications that never publish need no EXECUTE privilege. MySQL has no
 // conditional statement outside routines.
 void SealOnMariadb(const std::string& sql, BranchStatements* to) {
   const std::string conditional = Concat({"IF @assent_token IS NOT NULL THEN ", sql, "; END IF; "});
@@ -35,7 +35,7 @@ void SealOnMariadb(const std::string& sql, BranchStatements* to) {
   }
 }
 
-// Clients take the first statement for the check, and the last one for PREPARE.
+// Clients assume that the first statement is the check, and the last one is PREPARE.
 void SealOnPostgres(const std::string& sql, BranchStatements* to) {
   to->prepare.insert(to->prepare.end() - 1, sql);
 }

@@ -11,7 +11,7 @@
 
 namespace assent::adapters {
 
-// The answer of Start on a session that must be replaced.
+// The error that Start returns on a session that must be replaced.
 inline WorkError Outdated(const std::string& why) {
   return {.cause = Cause::kConnectionLost,
           .detail = "the session must be replaced: " + why,
@@ -29,9 +29,9 @@ inline bool IsTooOld(MonotonicTime opened, const CurrentServer* server) {
 }
 inline constexpr char kSessionTooOld[] = "it has reached its maximum age";
 
-// The defaults that a resource's sessions read last. A session can read them only after its login,
-// so they may be newer than the ones that it has, unless they were the same before the login.
-// Thread-safe.
+// The defaults that a session of the resource has read most recently. A session can read them only
+// after its login, so they may be newer than the defaults in effect in that session, unless they
+// were the same before the login. Thread-safe.
 class LastDefaults {
  public:
   std::string Get() const EXCLUDES(mutex_) {

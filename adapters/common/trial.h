@@ -6,7 +6,7 @@
 //   id = "assent-doctor:" number ":" cluster ":" resource
 //
 // The process that prepared it rolls it back at once. If that process dies, an agent of the
-// resource does so after its recovery scans have seen the branch for a while (LeftTrials).
+// resource does so after its recovery scans have seen the branch for a while (AbandonedTrials).
 #pragma once
 
 #include <chrono>
@@ -51,7 +51,8 @@ class LeftTrials {
   // Longer than an examination takes.
   static constexpr std::chrono::seconds kLeftAfter{20};
 
-  // Returns the listed trials to roll back. One that stays listed is due again after kLeftAfter.
+  // Returns the listed trials to roll back. One that stays listed is due again after
+  // kAbandonedAfter.
   std::vector<std::string> Due(const std::vector<std::string>& listed,
                                std::chrono::steady_clock::time_point now);
 

@@ -21,8 +21,8 @@ namespace {
 
 using std::chrono::milliseconds;
 
-// A server that lives ends most statements by its own timeout; only then are they cancelled from
-// here. And this long it may take to answer a cancel.
+// Added to timeouts, so that a responsive server ends most statements by its own timeout before the
+// adapter cancels them. It is also the time that the server has to respond to a cancel request.
 constexpr milliseconds kGrace{1'000};
 
 milliseconds WithGrace(milliseconds limit) { return limit.count() == 0 ? limit : limit + kGrace; }
@@ -34,8 +34,8 @@ std::string WithoutLineEnds(std::string_view text) {
   return line;
 }
 
-// What libpq says of a refused connection, in one line, and without the lines that name a place in
-// the server's source ("LOCATION:  auth_failed, auth.c:329", in its language).
+// libpq's error for a refused connection, as one line. Omits locations in the server's source code
+// ("LOCATION:  auth_failed, auth.c:329"; the label is translated).
 std::string RefusalOf(PGconn* connection) {
   std::string text;
   std::istringstream lines(PQerrorMessage(connection));
@@ -48,7 +48,7 @@ std::string RefusalOf(PGconn* connection) {
   return WithoutLineEnds(text);
 }
 
-// poll(2); a limit of 0 is none. False: the time is over.
+// Calls poll(2), and returns false on timeout. A limit of 0 means no timeout.
 bool Poll(int socket, bool to_write, milliseconds limit) {
   pollfd wait{.fd = socket, .events = static_cast<short>(POLLIN | (to_write ? POLLOUT : 0))};
   const int timeout = limit.count() == 0 ? -1 : static_cast<int>(limit.count());
@@ -59,16 +59,16 @@ bool Poll(int socket, bool to_write, milliseconds limit) {
   return ready != 0;
 }
 
-// libpq's own way to connect has a limit for each address of a host, but can't be asked for codes
-// of errors. So it is the second one, for whom the first took too long.
+// Connects asynchronously, because PQconnectdb can't be made to report SQLSTATEs. After a timeout
+// it falls back to PQconnectdb, which applies the timeout to each address of the host separately.
 PGconn* Connect(const std::string& text, milliseconds limit) {
   const auto deadline = std::chrono::steady_clock::now() + limit;
   PGconn* connection = PQconnectStart(text.c_str());
   PQsetErrorVerbosity(connection, PQERRORS_VERBOSE);
-  // libpq would print warnings of the login on stderr, between the lines of the log.
+  // Otherwise libpq would print login warnings to stderr, interleaved with the log.
   PQsetNoticeProcessor(
       connection, [](void*, const char*) {}, nullptr);
-  // Where nobody listens this has failed at once.
+  // PQconnectStart can fail immediately if no server is listening.
   auto state =
       PQstatus(connection) == CONNECTION_BAD ? PGRES_POLLING_FAILED : PGRES_POLLING_WRITING;
   while (state == PGRES_POLLING_READING || state == PGRES_POLLING_WRITING) {
@@ -83,15 +83,15 @@ PGconn* Connect(const std::string& text, milliseconds limit) {
   return connection;
 }
 
-// Whether PQcancel has come back.
+// Signals that PQcancel has returned.
 struct CancelAnswer {
   Mutex mutex;
   CondVar changed;
   bool came GUARDED_BY(mutex) = false;
 };
 
-// `reports`: the connection's Connection::Reports. The function in the server that reports it is
-// told with every notice, whatever the verbosity.
+// `reports` points to the connection's Connection::Reports. Every notice names the server function
+// that raised it, regardless of the verbosity.
 void OnNotice(void* reports, const PGresult* notice) {
   const char* field = PQresultErrorField(notice, PG_DIAG_SOURCE_FUNCTION);
   const std::string_view source = field == nullptr ? "" : field;
@@ -126,7 +126,7 @@ std::variant<std::unique_ptr<Connection>, WorkError> Connection::Open(const Conn
   std::string where = "connect to PostgreSQL at " + options.host + ", database " +
                       options.database + ", as " + options.user + ": ";
   if (!options.tls_ca_file.empty() && options.host.starts_with('/')) {
-    // libpq would ignore sslmode there, and the promise of TLS would be broken without a word.
+    // libpq ignores sslmode on a unix socket, and would silently connect without TLS.
     return WorkError{
         .cause = Cause::kConfiguration,
         .detail = where + "TLS is requested (CA file " + options.tls_ca_file +
@@ -177,7 +177,7 @@ bool Connection::superseded() const {
 
 bool Connection::WaitsForStandby() const {
   auto asked = Open(options_, Purpose::kFinish);
-  if (std::holds_alternative<WorkError>(asked)) return true;  // It does not live at all.
+  if (std::holds_alternative<WorkError>(asked)) return true;  // The server is unavailable.
   if (superseded()) return true;                              // Its standby may have taken over.
   auto answer = std::get<std::unique_ptr<Connection>>(asked)->Run(
       "SELECT FROM pg_catalog.pg_stat_activity WHERE wait_event = 'SyncRep' AND pid = " +
@@ -193,7 +193,7 @@ bool Connection::Await(Patience patience) {
   bool cancelled = false;
   while (true) {
     const bool unsent = PQflush(connection) == 1;
-    // What went wrong, PQgetResult will tell.
+    // PQgetResult will report the error.
     if (PQstatus(connection) != CONNECTION_OK) return true;
     if (!unsent && PQisBusy(connection) == 0) return true;
     if (Poll(PQsocket(connection), unsent, limit)) {
@@ -214,7 +214,7 @@ Answers Connection::Collect(int sent, Patience patience, const TakeRow* take) {
     if (!answers.failure) {
       answers.failure = std::move(failure);
     } else if (failure.lost) {
-      answers.failure->lost = true;  // The first one's words say why.
+      answers.failure->lost = true;  // Keep the first message, which gives the cause.
     }
   };
   auto lose = [&](std::string_view message) {
@@ -319,7 +319,7 @@ void Connection::EndPipeline() {
 void Connection::LeavePipeline(bool ended) {
   ended = ended && PQexitPipelineMode(connection_.get()) != 0;
   {
-    MutexLock lock(mutex_);  // A cancel that is under way must not hit what comes next.
+    MutexLock lock(mutex_);  // A cancel in progress must not interrupt the next statement.
     ended = ended && !cancel_astray_;
   }
   if (!ended) Drop();
@@ -404,11 +404,11 @@ std::string FactsColumns(bool reads_wal) {
            ", (EXTRACT(epoch FROM pg_postmaster_start_time()) * 1000000)::int8, NULL, NULL";
   }
   return columns +
-         // The timeline that is written now: the first 8 hexadecimal digits of the file's name.
+         // The current timeline is the first 8 hexadecimal digits of the WAL file's name.
          ", CASE WHEN NOT pg_is_in_recovery() THEN "
          "left(pg_walfile_name(pg_current_wal_insert_lsn()), 8) END"
          ", CASE WHEN NOT pg_is_in_recovery() THEN pg_current_wal_insert_lsn() END,"
-         // A server that replayed its own log after a crash has received none.
+         // Excludes crash recovery, in which a server replays its own WAL but receives none.
          " CASE WHEN NOT pg_is_in_recovery() AND pg_last_wal_receive_lsn() IS NOT NULL"
          " THEN pg_last_wal_replay_lsn() END";
 }
@@ -459,7 +459,7 @@ bool Connection::IsSynchronous() {
 
 void Connection::Cancel() { SendCancel(options_.connect_timeout); }
 
-// libpq waits for the answer without limit, so a thread does that which can be left behind.
+// PQcancel has no timeout, so it runs on a detached thread that can be abandoned.
 void Connection::SendCancel(milliseconds limit) {
   MutexLock lock(mutex_);
   if (cancel_ == nullptr) return;
@@ -473,7 +473,7 @@ void Connection::SendCancel(milliseconds limit) {
       answer->changed.NotifyAll();
     }).detach();
   } catch (const std::system_error&) {
-    return;  // No thread to be had: the statement's own limits remain.
+    return;  // No thread could be started. The statement's own timeouts still apply.
   }
   const auto deadline = std::chrono::steady_clock::now() + limit;
   MutexLock wait(answer->mutex);

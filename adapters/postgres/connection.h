@@ -1,5 +1,5 @@
-// One connection to PostgreSQL, with libpq kept behind it: every wait has an end, and nothing
-// reconnects by itself.
+// A connection to PostgreSQL that wraps libpq. It enforces the configured timeouts, and never
+// reconnects.
 #pragma once
 
 #include <chrono>
@@ -25,11 +25,11 @@ struct pg_conn;    // libpq's PGconn.
 
 namespace assent::adapters::postgres {
 
-// What came back instead of a result.
+// An error from the server or from libpq.
 struct Failure {
   std::string code;  // SQLSTATE; empty if the connection broke.
   std::string message;
-  bool lost = false;  // The connection is gone and this object is of no more use.
+  bool lost = false;  // The connection is lost, and can't be used again.
 
   // "message (code)"
   std::string Text() const;
@@ -40,21 +40,22 @@ struct Failure {
 template <typename T>
 using Outcome = std::variant<T, Failure>;
 
-// What came of several statements: the results of those that succeeded, and why the next did not.
+// The results of several statements up to the first failure, and that failure.
 struct Answers {
   std::vector<PgResult> results;
   std::optional<Failure> failure;
 };
 
-// What a server says of itself.
+// A server's version, identity and replication state.
 struct ServerFacts {
   int version = 0;  // 150020
   bool in_recovery = false;
   ServerIdentity identity;
-  uint32_t timeline = 0;     // Where it writes, or a SubstituteTimeline; 0 in recovery.
+  uint32_t timeline = 0;     // The current timeline, or a SubstituteTimeline; 0 in recovery.
   bool synchronous = false;  // Commits of this session wait for a synchronous standby.
-  uint64_t written_to = 0;   // Where its log ends; 0 in recovery and without WAL functions.
-  // How far it had read the log of the timeline before, if it was promoted since its last start.
+  uint64_t written_to = 0;   // The end of the WAL; 0 in recovery or without the WAL functions.
+  // The position up to which the server had replayed the previous timeline, if it was promoted
+  // since its last start.
   std::optional<uint64_t> took_over_at;
 
   bool has_position() const { return written_to != 0; }
@@ -65,57 +66,59 @@ inline constexpr char kSynchronous[] =
     "pg_catalog.current_setting('synchronous_standby_names') <> ''"
     " AND pg_catalog.current_setting('synchronous_commit') NOT IN ('off', 'local')";
 
-// A position in the server's log, as it writes one: "0/3000160". 0: it is none.
+// Parses an LSN such as "0/3000160". Returns 0 if the text has no slash.
 uint64_t LsnOf(std::string_view text);
 
-// What to select, and how to read it from the first columns of the first row.
+// The select list for ServerFacts, and its parser, which reads the first columns of the first row.
 std::string FactsColumns(bool reads_wal);
 ServerFacts FactsOf(const PgResult& result);
 inline constexpr int kFactsColumns = 8;
 
-// xid8 and pg_current_xact_id_if_assigned() came with this version.
+// The first version with xid8 and pg_current_xact_id_if_assigned().
 inline constexpr int kVersionMin = 130000;
 
-// Not thread-safe, Cancel excepted. A call that the server leaves without an answer for too long is
-// cancelled, and if that does not help either, the connection is dropped. (To drop it alone would
-// leave its session behind: who waits for a standby does not notice that his client is gone.)
+// Not thread-safe, except for Cancel. A call that times out is cancelled, and if the server still
+// does not respond, the connection is closed. Closing it without a cancel would leak the session: a
+// backend that waits for a standby does not notice that its client has disconnected.
 class Connection {
  public:
   static std::variant<std::unique_ptr<Connection>, WorkError> Open(const ConnectOptions& options,
                                                                    Purpose purpose);
   ~Connection();
 
-  // The simple protocol: several statements in one round trip, up to the first that fails. For our
-  // own statements only.
+  // Runs several statements in one round trip with the simple protocol, and stops at the first
+  // failure. Only for the adapter's own statements.
   Answers RunAll(const std::string& sql) { return Simple(sql, Patience::kLimited); }
-  // The last one's result.
+  // Like RunAll, but returns only the failure or the last statement's result.
   Outcome<PgResult> Run(const std::string& sql);
-  // As RunAll, for PREPARE TRANSACTION: that may take as long as it works, but wait for a
-  // synchronous standby no longer than finish_timeout.
+  // Like RunAll, for PREPARE TRANSACTION. There is no time limit while the server is working, but
+  // the wait for a synchronous standby is limited to finish_timeout.
   Answers RunPrepare(const std::string& sql) { return Simple(sql, Patience::kWhileItWorks); }
 
-  // Gets each row of a result, as a result of one row. False: no more are wanted.
+  // Receives each row as a single-row result. Returns false to reject the remaining rows.
   using TakeRow = std::function<bool(const PgResult& row)>;
-  // The extended protocol: exactly one statement. No row is kept, the result that is returned has
-  // only their columns. If no more are wanted the statement is cancelled, which fails it (57014),
-  // unless the server had come to its end.
+  // Runs exactly one statement with the extended protocol. Rows are not buffered: the returned
+  // result has only their columns. If `take` rejects further rows, the statement is cancelled and
+  // fails with 57014, unless it has already completed.
   Outcome<PgResult> RunOne(const std::string& sql, const Parameters& parameters,
                            const TakeRow& take);
 
-  // Each by itself, as Run, but sent together: what fails keeps none of the others from being done.
+  // Sends the statements together, but runs them independently: a failed statement does not prevent
+  // the others from running.
   std::vector<Outcome<PgResult>> RunEach(const std::vector<std::string>& statements);
 
-  // Outside of a transaction block.
+  // Call it outside a transaction block.
   Outcome<ServerFacts> Facts();
   // False once the WAL functions are known to be refused. Facts() tries them.
   bool reads_wal() const { return reads_wal_; }
-  // ServerFacts::synchronous as of now; false also if the server can't be asked.
+  // The current value of ServerFacts::synchronous. Also false if the query fails.
   bool IsSynchronous();
 
-  // From any thread. A verb that it ends returns after it, so that it can't hit another.
+  // May be called from any thread. The interrupted call waits for Cancel to return, so that the
+  // cancel request can't affect a later statement.
   void Cancel() EXCLUDES(mutex_);
   void Drop() EXCLUDES(mutex_);  // Closes the connection.
-  // A finish connection is also lost once it is superseded: that server's word counts no more.
+  // A superseded finish connection also counts as lost: its server is no longer authoritative.
   bool lost() const {
     return connection_ == nullptr || (purpose_ == Purpose::kFinish && superseded());
   }
@@ -123,31 +126,31 @@ class Connection {
   bool superseded() const;
   bool too_old() const { return IsTooOld(opened_, options_.current_server.get()); }
 
-  // Whether the server has said something though nobody asked: mostly that the session is over.
+  // Whether the server has sent an unsolicited message, which usually means that the session ended.
   bool has_news() const;
 
-  // The server's process for this session.
+  // The process id of this session's backend.
   int backend() const { return backend_; }
   // In microseconds since 1970.
   const std::string& server_start() const { return server_start_; }
-  // Something between us and the server answers for it: a connection pooler.
+  // The connection goes through a connection pooler.
   bool behind_pooler() const { return behind_pooler_; }
   // As in LoginFacts.
   bool connection_check() const { return connection_check_; }
 
-  // Nothing but SET client_encoding makes it otherwise.
+  // True unless a statement has changed client_encoding.
   bool text_is_utf8() const;
   // Servers report it from version 14 on.
   bool defaults_to_read_only() const;
 
-  // What the server has reported beside its answers since the last ForgetReports(). Known by the
-  // function that reports it, since the texts are translated.
+  // The notices received since the last ForgetReports(). They are recognized by the server function
+  // that raised them, because their texts are translated.
   struct Reports {
-    // NOTIFY or LISTEN waits for COMMIT. With trace_notify the server reports each, also inside
-    // functions and triggers.
+    // A NOTIFY or LISTEN is pending until COMMIT. With trace_notify the server reports each one,
+    // even inside functions and triggers.
     bool notified = false;
-    // A wait for the synchronous standby was broken off: what was to be done is done, but on this
-    // server alone.
+    // A wait for the synchronous standby was interrupted: the operation has taken effect, but
+    // possibly only on this server.
     bool unreplicated = false;
   };
   const Reports& reports() const { return reports_; }
@@ -164,20 +167,20 @@ class Connection {
   Connection(const ConnectOptions& options, Purpose purpose);
 
   Answers Simple(const std::string& sql, Patience patience);
-  // Gathers what was sent for. `sent`: what libpq answered to the sending.
+  // Reads all results of a query. `sent` is the return value of libpq's send function.
   Answers Collect(int sent, Patience patience, const TakeRow* take);
-  // The answer to one statement of a pipeline. What was skipped, as one before it had failed, is a
-  // Failure without a code.
+  // Reads the result of one statement of a pipeline. A statement that was skipped after an earlier
+  // failure yields a Failure without a code.
   Outcome<PgResult> TakeOne(Patience patience);
-  // What stands behind the answers up to a synchronization.
+  // Reads the marker of a pipeline's synchronization point. Returns false if that is not next.
   bool TakeSync();
-  // Behind the last answer of a pipeline.
+  // Call it after reading the last result of a pipeline.
   void EndPipeline() EXCLUDES(mutex_);
   void LeavePipeline(bool ended) EXCLUDES(mutex_);
-  // What a result that is none says. Without a code it comes from libpq, and leaves a session of
-  // which nothing is known.
+  // Converts an error result. An error without a SQLSTATE comes from libpq and leaves the session
+  // in an unknown state, so the connection counts as lost.
   Failure FailureOf(const pg_result* result) const;
-  // Until there is a result to be had. False: in vain.
+  // Waits until PQgetResult would not block. Returns false if that times out even after a cancel.
   bool Await(Patience patience);
   bool WaitsForStandby() const;
   void SendCancel(std::chrono::milliseconds limit) EXCLUDES(mutex_);
@@ -185,8 +188,8 @@ class Connection {
   const ConnectOptions options_;
   const Purpose purpose_;
   const MonotonicTime opened_ = std::chrono::steady_clock::now();  // Before the login.
-  std::optional<uint64_t> generation_;                             // Of CurrentServer.
-  const std::chrono::milliseconds limit_;  // Of one silence of the server; 0: none.
+  std::optional<uint64_t> generation_;                             // From CurrentServer::Reached.
+  const std::chrono::milliseconds limit_;  // The timeout of each wait for the server; 0: none.
   std::unique_ptr<pg_conn, Close> connection_;
   int backend_ = 0;
   std::string server_start_;
@@ -195,10 +198,10 @@ class Connection {
   bool reads_wal_ = false;
   Reports reports_;
 
-  // Held while a cancel is under way; the end of each call waits for it.
+  // Held while a cancel request is in progress. Each call acquires it before returning.
   Mutex mutex_;
   std::shared_ptr<pg_cancel> cancel_ GUARDED_BY(mutex_);
-  // A cancel had no answer in time: it may still come, and hit whatever runs then.
+  // A cancel request timed out. It may still arrive, and interrupt a later statement.
   bool cancel_astray_ GUARDED_BY(mutex_) = false;
 };
 

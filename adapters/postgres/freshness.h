@@ -24,23 +24,25 @@ class Freshness {
     ColumnWatch columns;
   };
 
-  // Before the session connects.
+  // Construct it before the session connects.
   explicit Freshness(std::shared_ptr<Shared> shared);
-  // Right after it has connected.
+  // Call it right after the session has connected.
   std::optional<Failure> Learn(Connection& connection, const ServerFacts& server);
 
   void NoteStatement(const std::string& sql, const std::vector<Value>& parameters);
-  // `result` is that of the last of ForgetSteps.
+  // `result` is that of the last of ResetSteps.
   void NoteReset(const PgResult& result);
 
-  // Before each branch, with its announced statements or null: why the session must be replaced.
+  // Returns the reason if the session must be replaced. Call it before each branch, with the
+  // announced statements or null.
   std::optional<std::string> WhyOutdated(Connection& connection,
                                          const std::vector<Statement>* announced);
   // Send these right after BEGIN. They fail with kDefaultsChanged if the defaults of the role, the
   // database or the server have changed, so that the server skips the branch.
   const std::vector<std::string>& guard_steps() const { return guard_steps_; }
   static constexpr char kDefaultsChanged[] = "22P02";
-  // After PREPARE: a column has changed during the branch, whose functions were compiled before.
+  // Whether a column has changed during the branch, after the session had compiled its functions.
+  // Call it after PREPARE.
   bool MayHaveUsedOldTypes(Connection& connection);
   bool ChecksTypesAfterPrepare() const { return began_with_functions_ && columns_ != ""; }
 

@@ -23,7 +23,8 @@ std::vector<std::string> MarkTableSql() {
           std::string("GRANT SELECT ON ") + kMarkTable + " TO PUBLIC"};
 }
 
-// Only the next timeline is known to have forked from the position's.
+// Whether the server's timeline forked at or after `position`. Only the next timeline is known to
+// have forked from that of the position.
 bool ForkedAfter(const ServerFacts& server, std::string_view position) {
   const size_t colon = position.find(':');
   return colon != std::string_view::npos && server.took_over_at &&
@@ -78,7 +79,8 @@ Result<history::Report> HistoryCheck::Run(const history::Query& query, const Ser
   const auto written =
       connection_.Run(kMarkSettings + WriteMarkSql(kMarkTable, MarkKey(resource_, query),
                                                    *report.row, *query.write));
-  // A lossless successor must not lack a logged mark.
+  // The coordinators must not log a mark that the synchronous standby may lack: after a lossless
+  // failover, the new primary must have every logged mark.
   if (connection_.reports().unreplicated)
     return Unavailable("the wait for the synchronous standby was interrupted");
   if (Status read = ReadRow(query, &report); !read.ok()) return read;

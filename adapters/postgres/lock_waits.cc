@@ -51,7 +51,7 @@ struct Held {
 
 struct Queued {
   int pid = 0;
-  std::string_view name;  // Of the wait.
+  std::string_view name;  // Identifies the wait.
   std::string_view object;
   std::string_view mode;
 };
@@ -71,7 +71,7 @@ class Queues {
       Held one{.pid = static_cast<int>(held.Number(row, 3)), .gid = {}, .mode = held.Text(row, 2)};
       if (one.pid == 0) {
         auto gid = ParseGid(held.Text(row, 0));
-        if (!gid.ok()) continue;  // Of another program.
+        if (!gid.ok()) continue;  // It belongs to another program.
         one.gid = *std::move(gid);
       }
       held_[held.Text(row, 1)].push_back(std::move(one));

@@ -18,7 +18,8 @@ std::string TakeRun(std::string* evidence) {
   return run;
 }
 
-// A snapshot's xmax can't tell an unassigned xid from a running one, so the error has to.
+// A snapshot's xmax does not distinguish an unassigned xid from a running one, so this relies on
+// error 22023, which pg_xact_status raises for an unassigned xid.
 Result<std::string> StatusOfXid(Connection& connection, uint64_t xid) {
   const auto status = connection.Run("SELECT pg_xact_status('" + std::to_string(xid) + "'::xid8)");
   const auto* failure = std::get_if<Failure>(&status);

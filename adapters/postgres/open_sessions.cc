@@ -40,7 +40,7 @@ Result<std::vector<branch::OpenSession>> ReadOpenSessions(Connection& connection
                             .locks_rows = rows.IsTrue(row, 3),
                             .idle = std::chrono::milliseconds(rows.Number(row, 5))};
     if (!rows.IsNull(row, 4)) one.age = std::chrono::milliseconds(rows.Number(row, 4));
-    // It does nothing after the session has left this transaction.
+    // The command has no effect once the session has left this transaction.
     one.command = Concat({"SELECT pg_terminate_backend(pid) FROM pg_locks WHERE pid = ", one.id,
                           " AND virtualxid = '", one.transaction, "'"});
     sessions.push_back(std::move(one));

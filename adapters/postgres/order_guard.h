@@ -37,8 +37,8 @@ class PostgresOrderGuard final : public OrderGuard {
 
   const std::unique_ptr<Connection> connection_;
   const std::string user_;
-  std::string run_;               // Of the server. Empty until recovered branches have ended.
-  std::string database_;          // Its OID.
+  std::string run_;               // The server's run. Empty until recovered branches have ended.
+  std::string database_;          // The database's OID.
   std::deque<std::string> open_;  // Gids, oldest first.
   MonotonicTime replaced_at_{};
   Duration period_{};

@@ -76,7 +76,7 @@ void CheckSettings(const Settings& settings, const ConnectOptions& options, Prob
     // If it is set for the role, the resource may be intentionally read-only.
     report.findings.back().urgent = !value("read_only_source").ends_with("user");
   }
-  // 0: none. PostgreSQL 17 added the second.
+  // 0 disables a timeout. transaction_timeout exists from PostgreSQL 17 on.
   for (const char* name : {"idle_in_transaction_session_timeout", "transaction_timeout"}) {
     const uint64_t limit_ms = std::strtoull(value(name).c_str(), nullptr, 10);
     if (limit_ms == 0 || limit_ms >= kWorkMs) continue;

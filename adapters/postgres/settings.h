@@ -20,7 +20,7 @@ std::string SettingsText(const ConnectOptions& options, Purpose purpose);
 // the connection is lost, and returns whether it has changed that setting.
 std::string EnableConnectionCheckSql();
 
-// What a session has learned at its login. A reloaded configuration retires the session.
+// Properties that a session reads at login. A reloaded configuration retires the session.
 struct LoginFacts {
   bool has_position = false;      // The server reports WAL positions.
   bool connection_check = false;  // The result of EnableConnectionCheckSql.

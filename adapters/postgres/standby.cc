@@ -165,7 +165,7 @@ class PostgresReplica final : public Replica {
   }
 
  private:
-  ConnectOptions options_;  // Of the standby.
+  ConnectOptions options_;  // The standby's options.
   LsnReader primary_;
   LsnReader standby_;
   const std::shared_ptr<Freshness::Shared> sessions_ = std::make_shared<Freshness::Shared>();

@@ -36,7 +36,7 @@ class VotePositions {
 
   void Note(const XidEvidence& vote, const VotePosition& position) EXCLUDES(mutex_);
   bool HasNoted(const XidEvidence& vote) const EXCLUDES(mutex_);
-  // Another server may write a different log under the same timeline number.
+  // Discards the timeline's votes: another server may write different WAL under the same number.
   void Distrust(uint32_t timeline) EXCLUDES(mutex_);
   // Records the position at which a primary was promoted, which it loses at its next restart.
   void Saw(const ServerFacts& server) EXCLUDES(mutex_);

@@ -447,7 +447,8 @@ PrepareAnswer PostgresWorkSession::PrepareWriter() {
     vote->position.to = LsnOf(answers.results.back().Text(0, 1));
     freshness_.NoteReset(answers.results.back());
   }
-  // As in TakeCleaning: all statements of one message saw the settings from before that message.
+  // As in ReadResetResults: all statements of one message saw the settings from before that
+  // message.
   if (vote->evidence.replicated) vote->evidence.replicated = connection_->IsSynchronous();
   return Yes(*vote);
 }

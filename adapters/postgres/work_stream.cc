@@ -62,7 +62,8 @@ StatementResult PostgresWorkSession::ReadCursor(Cursor& cursor, const Statement&
 // A small result is buffered until the statement has ended, so that a slow reader can't delay that.
 // A larger one goes to the sink as it arrives.
 StatementResult PostgresWorkSession::StreamDirectly(const Statement& statement, RowSink& sink) {
-  // That timeout also ends a connection whose reader is slow. If this fails, so does the statement.
+  // tcp_user_timeout would also close a connection whose reader is slow. If this SET fails, so does
+  // the statement.
   if (gid_ && !OnlyChanges(statement.sql)) connection_->Run("SET LOCAL tcp_user_timeout = 0");
   HeldRows held;
   bool direct = false;
