@@ -8,7 +8,7 @@
 namespace assent::coordinator {
 namespace {
 
-// Stored in logs.
+// Part of the stored format of HEUR records.
 constexpr std::string_view kFoundBy = "; found by agent ";
 
 }  // namespace

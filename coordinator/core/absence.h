@@ -30,10 +30,10 @@ class Absence {
   // `state`: as in link::Claim, or kCommitting for WILL alone.
   // Only an agent's first answer counts in favor of the decision.
   void Claimed(const std::string& agent, link::BranchState state);
-  // An agent reported another heuristic outcome of the branch.
+  // An agent reported a different heuristic outcome for the branch.
   void Contradicted() { contradicted_ = true; }
 
-  // `awaited`: the agents whose answers are still worth waiting for.
+  // `awaited`: the agents whose answers the leader still waits for.
   Verdict Judge(const std::set<std::string>& awaited) const;
   // Whether a recorded hazard may be withdrawn. This requires stronger evidence than WILL, and an
   // answer from every awaited agent.

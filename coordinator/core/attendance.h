@@ -21,9 +21,9 @@ class Attendance {
 
   // The client opened a connection.
   void Came(Client client);
-  // A connection closed. If it was the client's last, returns when to call TakeVanished.
+  // A connection closed. If a grace period starts, returns when to call TakeDeadClients.
   std::optional<MonotonicTime> Went(Client client, MonotonicTime now);
-  // Like Went, but this node closed the connection, so no grace period starts.
+  // Like NoteDisconnected, but this node closed the connection, so no grace period starts.
   void Dismissed(Client client);
   // The client reported a clean shutdown. It is not declared dead unless it connects again.
   void SaidGoodbye(Client client);

@@ -8,7 +8,7 @@
 
 namespace assent::coordinator {
 
-// Whether linguistic and case-insensitive collations order these two as their bytes are ordered.
+// Whether linguistic and case-insensitive collations order `a` and `b` as byte order does.
 bool OrderIgnoresCollation(std::string_view a, std::string_view b);
 
 // Two UTF-8 texts that share either key may be equal in a collation that ignores case, accents and

@@ -90,9 +90,10 @@ const Gid& CommitProtocol::Add(const NewBranch& asked) {
   return branches_.back().gid;
 }
 
-// A gid is never prepared twice, and it is unknown whether the old one is prepared. Its vote is
-// void, so it can be rolled back at once. It also must be, because it may hold locks that the
-// repeated work needs. If its PREPARE arrives even later, the scan finds it.
+// A gid is never prepared twice, and it is unknown whether the old attempt is prepared. Its vote is
+// void, so rolling it back at once is safe. It is also necessary, because the old attempt may hold
+// locks that the new one needs. If its PREPARE arrives after the rollback, the agent's recovery
+// scan finds it.
 // Model: RegisterAgain.
 std::vector<Action> CommitProtocol::RegisterAgain(const Register& event) {
   if (!WasGivenOut(*event.again) || event.again->bqual.resource != event.branch.resource) {

@@ -102,12 +102,13 @@ struct HolderRestarted {
   Gid gid;
   BranchFailure failure;
 };
-// The decision table has applied our entry, and either accepted it or ignored it for `why_not`.
+// The decision table has applied the proposed record, and either accepted it or ignored it for
+// `why_not`.
 struct DecisionApplied {
   bool accepted = false;
   AbortCause why_not = AbortCause::kPresumed;
 };
-// The log wrote nothing, and never will.
+// The log refused the proposal: the record was not written, and never will be.
 struct ProposalRefused {};
 // Leadership was lost during the proposal. Only entries applied later reveal its result.
 struct ProposalInDoubt {};
@@ -217,7 +218,7 @@ class CommitProtocol {
     BranchPhase phase = BranchPhase::kOpen;
     std::string evidence;
     history::Stamp stamp{};
-    bool voted_itself = false;  // Its session voted; no agent has verified it.
+    bool voted_itself = false;  // The application's session voted; no agent has verified the vote.
     BranchFailure failure;
   };
 

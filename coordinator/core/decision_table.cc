@@ -31,8 +31,9 @@ const std::optional<GroupStart>& DecisionTable::group() const {
 ApplyAnswer DecisionTable::WhyNot(Term term, const Gtrid& gtrid,
                                   const std::string& client_key) const {
   if (!IsOurs(gtrid)) return ApplyAnswer::kForeign;
-  // Only the term that issued a gtrid may decide it: a leader of a later term has already answered
-  // "no record, so aborted". An entry proposed in term 5 may well commit under term 7.
+  // Only the term that issued a gtrid may decide it, because a leader of a later term may already
+  // have presumed it aborted. `term` is the term of the entry: an entry proposed in term 5 is valid
+  // even if it commits in term 7.
   if (gtrid.epoch != term && !MutantOn(Mutant::kLiveKeptAcrossTerms)) {
     return ApplyAnswer::kWrongTerm;
   }
@@ -211,7 +212,7 @@ void DecisionTable::ReleaseLocksOf(const Gtrid& gtrid) {
   state_.locks.Apply({.kind = LockChange::Kind::kLeaseEnded, .owner = {.transaction = gtrid}});
 }
 
-// ---- Further groups -----------------------------------------------------------------------------
+// ---- Multiple groups ----------------------------------------------------------------------------
 
 ApplyAnswer DecisionTable::On(Term, const MoreGroups& record) {
   if (!group() || group()->group != 0) return ApplyAnswer::kForeign;
@@ -235,7 +236,7 @@ ApplyAnswer DecisionTable::On(Term, const KeysMoved& record) {
   return ApplyAnswer::kAccepted;
 }
 
-// ---- Ends ---------------------------------------------------------------------------------------
+// ---- END, heuristic outcomes and retention ------------------------------------------------------
 
 // Model: End.
 ApplyAnswer DecisionTable::On(Term, const End& record) {

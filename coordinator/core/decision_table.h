@@ -117,8 +117,8 @@ using Record =
 // The result of applying a record. The driver acts on this, never on durability alone.
 enum class ApplyAnswer {
   kAccepted,
-  kWrongTerm,       // DECIDE-C of an epoch other than its entry's term: it never counts.
-  kAlreadyDecided,  // The first DECIDE-C of a gtrid stands; END, HEUR, FORGET or ACT repeated.
+  kWrongTerm,       // A DECIDE-C whose epoch differs from its entry's term. It has no effect.
+  kAlreadyDecided,  // A duplicate or outdated record. The first DECIDE-C of a gtrid is final.
   kForgotten,       // At or below the watermark.
   kKeyConflict,     // Another transaction with this client key committed first: this one aborts.
   kForeign,         // Of another cluster, group or incarnation, or a second GroupStart.
@@ -159,8 +159,8 @@ class DecisionTable {
   struct State {
     std::optional<GroupStart> group;
     uint64_t ticks = 0;
-    // Heuristic outcomes of branches that no unfinished commit lists: of aborted transactions, of
-    // ended and of forgotten ones. Kept until an operator forgets them.
+    // Heuristic outcomes of branches that no unfinished commit lists, such as those of aborted,
+    // ended or forgotten transactions. Kept until an operator forgets them.
     std::map<Gtrid, std::vector<Heuristic>> strays;
     std::map<Gtrid, Unfinished> unfinished;  // Committed, END not yet applied.
     std::map<Gtrid, Begun> begun;
@@ -190,10 +190,10 @@ class DecisionTable {
 
   // The logged state of a gtrid of this group.
   enum class Word {
-    kNoRecord,    // Or aborted.
+    kNoRecord,    // No record exists, or an abort is logged.
     kBegun,       // A three-phase or parallel commit, whose outcome depends on its voters.
     kUnfinished,  // Committed; Find() has the decision.
-    kEnded,       // Committed, every branch done; only a bit is left.
+    kEnded,       // Committed, and every branch has finished. Only an outcome bit remains.
     // The outcome is unknown: the gtrid is not unfinished, and is either at or below the watermark,
     // or of another incarnation and without a record.
     kForgotten,
@@ -272,7 +272,7 @@ class DecisionTable {
 
   bool IsOurs(const Gtrid& gtrid) const;
   bool IsOfOurGroup(const Gtrid& gtrid) const;            // Of any incarnation.
-  void Finish(std::map<Gtrid, Unfinished>::iterator it);  // Only a bit stays.
+  void Finish(std::map<Gtrid, Unfinished>::iterator it);  // Keeps only the outcome.
   void ReleaseLocksOf(const Gtrid& gtrid);
   // Why the transaction can't be logged in this term; kAccepted if it can.
   ApplyAnswer WhyNot(Term term, const Gtrid& gtrid, const std::string& client_key) const;
@@ -283,7 +283,7 @@ class DecisionTable {
   State state_;
   // The keys of state_, oldest first. Restore rebuilds it.
   std::deque<std::pair<uint64_t, std::string>> keys_by_age_;
-  std::map<std::string, Gtrid> begun_keys_;  // Of three-phase commits that may still commit.
+  std::map<std::string, Gtrid> begun_keys_;  // Keys of state_.begun, unless aborted.
 };
 
 }  // namespace assent::coordinator

@@ -35,7 +35,7 @@ uint64_t EndedTransactions::Count() const {
   for (const auto& [epoch, words] : bits) {
     for (const auto& [index, word] : words) {
       uint64_t alive = word;
-      // The watermark's own word holds bits that it has passed.
+      // The word that contains the watermark may still hold bits of expired outcomes.
       if (watermark && watermark->epoch == epoch && watermark->seq / kWordBits == index) {
         const uint64_t passed = watermark->seq % kWordBits + 1;
         alive = passed == kWordBits ? 0 : word >> passed;

@@ -24,16 +24,16 @@ inline Position PositionOf(const Gtrid& gtrid) { return {gtrid.epoch, gtrid.seq}
 struct EndedTransactions {
   std::optional<Position> watermark;  // Outcomes at or below it may be forgotten.
   std::map<uint64_t, std::map<uint64_t, uint64_t>> bits;  // epoch -> seq/64 -> bits.
-  // Branch -> the attempt that won, if not 1; 0: none.
+  // Branch number -> the committed attempt, unless it is the first. 0: no attempt committed.
   std::map<Position, std::map<uint32_t, uint32_t>> attempts;
   std::map<uint64_t, Position> marks;  // tick -> newest position seen by then.
   std::optional<Position> newest;      // Newest position of any decision applied.
 
   bool operator==(const EndedTransactions&) const = default;
 
-  // Whether it is at or below the watermark, so that its outcome is no longer known.
+  // Whether `position` is at or below the watermark, so that its outcome is no longer known.
   bool Forgot(Position position) const { return watermark && position <= *watermark; }
-  // It committed and ended, and is not forgotten.
+  // Whether the transaction has committed and ended, and is not forgotten.
   bool Has(Position position) const;
   // The attempt of this branch that an ended transaction committed; 0: none.
   uint32_t WinnerOf(Position position, uint32_t branch) const;

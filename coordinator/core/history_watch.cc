@@ -53,7 +53,7 @@ void HistoryWatch::Take(uint64_t link, history::Report report) {
     observer.fenced = false;
     observer.write_failed.reset();
   }
-  // Reads report this problem too, so they will also show when it is fixed.
+  // A read-only check reports the table problem too, so later checks will show when it is fixed.
   if (!observer.check.query.write && !report.table_problem.empty()) observer.write_failed.reset();
   observer.report = std::move(report);
   observer.waiting = false;
@@ -123,7 +123,7 @@ void HistoryWatch::Classify(const Context& context, const ResourceHistory* histo
     SetStanding(observer, Standing::kServing, "");
     if (history == nullptr || !check.query.write) return;
     if (!report.table_problem.empty()) observer.write_failed = context.now;
-    // An earlier leader's unlogged mark has this number.
+    // An earlier leader wrote a mark with this number and did not log it. Retry with a higher one.
     if (report.row != check.query.write && report.table_problem.empty()) {
       marks_at_ = context.now + kAwayCheckInterval;
       return;

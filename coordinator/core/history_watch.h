@@ -1,5 +1,5 @@
-// Checks the servers behind the agents of one resource, and on the leader writes marks and starts
-// generations (docs/internals/history.md). Pure.
+// Checks the database server of each agent of one resource. On the leader, it also writes marks and
+// starts generations (docs/internals/history.md). Pure.
 #pragma once
 
 #include <chrono>
@@ -18,21 +18,23 @@ class HistoryWatch {
  public:
   static constexpr std::chrono::seconds kCheckInterval{2};
   static constexpr std::chrono::seconds kAnswerTimeout{5};
-  // The minimum time between marks, unless kMarkBranches are uncovered.
+  // The minimum time between marks, unless a mark is urgent (see Marker), for example because
+  // kMarkBranches committed branches are not covered by one.
   static constexpr std::chrono::seconds kMarkInterval{1};
   static constexpr uint64_t kMarkBranches = 512;
 
-  // The server behind one link.
+  // The state of the database server that one agent's link reaches.
   struct Observer {
     Standing standing = Standing::kUnchecked;
-    std::string why{};  // Unless it is serving.
+    std::string why{};  // The reason for `standing`. Empty while the server is serving.
     history::Report report{};
-    ServerCheck check{};  // The last one sent. `report` is its answer unless `waiting`.
+    ServerCheck check{};  // The last check sent. `report` is its answer unless `waiting`.
     bool waiting = false;
     bool unread = false;
     bool fenced = false;
     std::optional<MonotonicTime> write_failed{};
-    // If it is not the generation's server: the first request that was sent after it appeared.
+    // The number of the first request sent after this server was found not to be the generation's
+    // server. 0: the server is not a candidate for a new generation.
     uint64_t candidate_since = 0;
     MonotonicTime asked_at{};
     MonotonicTime due{};
@@ -42,8 +44,8 @@ class HistoryWatch {
     MonotonicTime now{};
     bool leads = false;
     Gtrid next{};                      // The leader's next gtrid.
-    std::function<Position()> oldest;  // Its oldest live transaction, or else `next`.
-    MonotonicTime agents_expected{};   // Until then, further agents may be about to connect.
+    std::function<Position()> oldest;  // The leader's oldest live transaction, or else `next`.
+    MonotonicTime agents_expected{};   // More agents may still connect until this time.
   };
   struct Actions {
     std::vector<std::pair<uint64_t, history::Query>> queries;  // By link.
@@ -83,7 +85,7 @@ class HistoryWatch {
   void Classify(const Context& context, const ResourceHistory* history, Observer& observer);
   // Whether every other server has been checked since the candidate appeared.
   bool OthersChecked(const Observer& candidate);
-  // Whether another new server has as good a claim to succeed.
+  // Whether another new server is at least as eligible to start the next generation.
   bool IsContested(const ResourceHistory& history, const Observer& candidate) const;
   std::optional<HistoryChange> ChooseFirst(Observer& candidate);
   std::optional<HistoryChange> Choose(const Context& context, const ResourceHistory& history,
@@ -97,11 +99,12 @@ class HistoryWatch {
   std::map<uint64_t, Observer> observers_;
   uint64_t next_request_;
   uint64_t generation_ = 0;
-  uint64_t unlisted_since_ = 0;  // The first request whose mark covers those commits. 0: none.
+  // The first request whose mark covers the commits reported by NoteUnlisted. 0: none are pending.
+  uint64_t unlisted_since_ = 0;
   std::optional<history::Report> accepted_;
   std::optional<HistoryChange> written_;  // A mark that is not proposed yet.
   MonotonicTime marks_at_{};
-  MonotonicTime proposes_at_{};  // The maximum while a record is in flight.
+  MonotonicTime proposes_at_{};  // MonotonicTime::max() while a record is in flight.
 };
 
 }  // namespace assent::coordinator

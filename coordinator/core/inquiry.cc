@@ -69,8 +69,8 @@ AgentAnswer AnswerAgent(const Gid& gid, const NodeView& node, Live live,
   if (IsOfLaterLeader(gtrid, node)) return AgentAnswer::kRetry;
   switch (table.Look(gtrid)) {
     case DecisionTable::Word::kForgotten:
-      // Never ABORT: the database may have been restored from a backup with a branch that
-      // committed.
+      // Never ABORT: the transaction may have committed, and a restore of the database may have
+      // left the branch prepared again.
       return MutantOn(Mutant::kForgottenIsAbort) ? AgentAnswer::kAbort : AgentAnswer::kHazard;
     case DecisionTable::Word::kUnfinished:
     case DecisionTable::Word::kEnded:

@@ -16,7 +16,7 @@ struct NodeView {
   bool leader = false;
   Term term = 0;
   bool own_entry_applied = false;  // Its term's no-op is applied, so it has all older decisions.
-  uint64_t next_seq = 0;           // The seq that Begin gives out next in this term.
+  uint64_t next_seq = 0;           // The seq that Begin issues next in this term.
   const OnePhaseEnds* unlogged = nullptr;  // Outcomes that are not in the table yet.
 };
 

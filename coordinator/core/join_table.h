@@ -46,13 +46,13 @@ class JoinTable {
   bool AllFinished() const;
   // Whether every unfinished join is open-ended.
   bool OnlyOpenEnded() const { return unfinished_ == open_ended_; }
-  // Commit has waited long enough. Returns why the transaction aborts, or nothing if it may go on:
-  // open-ended joins of connected clients count as finished.
+  // Commit's wait for the joins has timed out. Returns the abort reason, or nullopt if the commit
+  // may proceed: open-ended joins of connected clients count as finished.
   std::optional<AbortReason> WaitExpired(const std::function<bool(uint64_t client)>& connected);
 
   // For messages: "join 'POST /stock' (key 'order-7')".
   std::string Describe(const std::string& id) const;
-  // The same for an unfinished join; empty if there is none.
+  // Describes an unfinished join; empty if there is none.
   std::string DescribeUnfinished() const;
 
  private:

@@ -35,7 +35,7 @@ class KeySegment {
 
   const std::vector<Origin>& origins() const { return origins_; }
   const std::vector<Entry>& entries() const { return entries_; }
-  // A few entries, which include all with the digest of `wanted`.
+  // The bucket of `wanted`: a few entries, including all that have its digest.
   std::span<const Entry> Near(const Entry& wanted) const;
   size_t CountFrom(uint64_t tick) const;
 
@@ -45,7 +45,7 @@ class KeySegment {
   std::vector<Origin> origins_;
   std::vector<Entry> entries_;
   std::map<uint64_t, size_t> by_tick_;
-  std::vector<uint32_t> starts_;  // Of each bucket in entries_, and then its size.
+  std::vector<uint32_t> starts_;  // The offset of each bucket in entries_, then entries_.size().
 };
 
 class KeyArchive {

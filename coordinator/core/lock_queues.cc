@@ -332,7 +332,8 @@ void LockQueues::HasEnded(const LockOwner& owner) {
   if (found != ending_.end() && --found->second == 0) ending_.erase(found);
 }
 
-// A waiter may have frozen since its call, and must not delay the next one by a whole lease.
+// A waiting client may have stalled since its call. If it confirms its grants, its lease counts
+// from the call, with a short time to confirm, so it can't delay the next waiter by a whole lease.
 void LockQueues::KeepAfterGrant(uint64_t client, const std::vector<Asked>& calls,
                                 MonotonicTime now) {
   MonotonicTime until = now + std::min<Duration>(lease_, kConfirmTimeout);

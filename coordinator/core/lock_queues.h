@@ -86,7 +86,7 @@ class LockQueues {
   uint64_t StateOf(const std::string& name) const;
 
   // ---- Events ----
-  // An applied record changed the holders of `names`. `own`: its changes that this node proposed.
+  // An applied record changed the holders of `names`. `own`: the changes that this node proposed.
   void Applied(const std::vector<LockChange>& own, const std::vector<std::string>& names,
                MonotonicTime now);
   // The log refused these changes.
@@ -146,7 +146,7 @@ class LockQueues {
   void Settle(const std::string& name, Queue* queue, MonotonicTime now);
   void GiveUp(const std::string& name, Call call);
   void Remove(const std::string& name, Queue* queue, Call call, Result result);
-  // Whether a holder that stays, or an earlier waiter, conflicts with `waiter`.
+  // Whether `waiter` conflicts with an earlier waiter, or with a holder that is not being released.
   bool IsBlocked(const Queue& queue, const InQueue& waiter) const;
   void RearmTimeouts(const InQueue& waiter);
   void EraseIfIdle(const std::string& name);
@@ -165,7 +165,7 @@ class LockQueues {
   std::set<std::pair<MonotonicTime, uint64_t>> lease_ends_;
   std::unordered_map<uint64_t, int> ending_;  // Lease expiry records in flight, by client.
   std::unordered_map<Gtrid, std::set<std::string>> asked_by_;  // Requested locks by transaction.
-  std::set<Gtrid> to_end_;  // Transactions that are over, and whose release the log refused.
+  std::set<Gtrid> to_end_;              // Ended transactions whose lock release the log refused.
   std::optional<MonotonicTime> retry_;  // When to propose refused changes again.
   std::set<std::string> retry_names_;
   std::vector<LockChange> changes_;

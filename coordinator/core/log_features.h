@@ -8,7 +8,7 @@ namespace assent::coordinator {
 
 // The newest record set that this version reads. Each set includes the earlier ones.
 inline constexpr uint32_t kRecordSet = 6;
-// A new group of several nodes starts with this set, until its members have been asked.
+// A new group of several nodes starts with this set, until its members report the sets they read.
 inline constexpr uint32_t kInitialRecordSet = 1;
 
 enum class LogFeature : uint8_t {
@@ -22,7 +22,7 @@ enum class LogFeature : uint8_t {
   kHistory
 };
 
-// Stored groups depend on these numbers.
+// These numbers are part of the stored format, and must not change.
 constexpr uint32_t MinimumRecordSet(LogFeature feature) {
   switch (feature) {
     case LogFeature::kAudit:

@@ -1,5 +1,5 @@
-// Drains and the time of the last backup, which have to outlast a leader. Part of the replicated
-// state.
+// Agent drains and the time of the last backup, which must survive a change of leader. Part of the
+// replicated state.
 #pragma once
 
 #include <cstdint>
@@ -9,7 +9,7 @@ namespace assent::coordinator {
 
 struct AgentDrained {
   uint64_t incarnation = 0;  // A restart of the agent ends its drain.
-  uint64_t keep_ms = 0;      // Each new leader counts it from the start. 0: the drain has ended.
+  uint64_t keep_ms = 0;      // The duration, restarted by each new leader. 0: the drain has ended.
 };
 
 struct BackupTaken {

@@ -36,7 +36,7 @@ void NamedLocks::Apply(const LockChange& change) {
 }
 
 void NamedLocks::Grant(const LockChange& change) {
-  // Even if nothing changes, because the proposer waits for the answer.
+  // Report the name even if the grant has no effect, because the proposer waits for the result.
   changed_.push_back(change.name);
   if (FindHolder(change.name, change.owner) != nullptr) return;
   const auto found = all_.find(change.name);

@@ -33,7 +33,7 @@ struct LockChange {
   };
 
   Kind kind = Kind::kGrant;
-  std::string name = {};  // Unless kLeaseEnded.
+  std::string name = {};  // Unused with kLeaseEnded.
   LockOwner owner = {};
   bool shared = false;
   std::string label = {};  // Describes the holder to operators.
@@ -54,7 +54,7 @@ class NamedLocks {
   using Holders = std::vector<Holder>;  // One holder, or several shared ones in token order.
 
   NamedLocks() = default;
-  // For a snapshot.
+  // Restores the state of a snapshot.
   NamedLocks(std::map<std::string, Holders> all, uint64_t last_token);
 
   // A late, duplicate or conflicting grant changes nothing.

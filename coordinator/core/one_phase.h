@@ -15,7 +15,9 @@ class OnePhase final : public TwoPhase {
  private:
   std::vector<Action> TakeOwn(const Event& event) override;
   void Grant(const std::vector<Ticket>& tickets);
-  // Null unless the tickets cover all branches, and only one session has worked.
+  // The ticket of the only writer. Null unless the tickets cover all branches, exactly one is not
+  // read-only, and that one is the vote, with evidence, of an application's session that also
+  // finishes the branch.
   const Ticket* SoleWriter(const std::vector<Ticket>& tickets) const;
   std::vector<Action> Learn(const LocalCommitEnded& event);
 

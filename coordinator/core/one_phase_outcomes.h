@@ -39,7 +39,7 @@ struct OnePhaseOutcomes {
 
   bool operator==(const OnePhaseOutcomes&) const = default;
 
-  // Whether it is a one-phase gtrid.
+  // Whether `position` is that of a one-phase gtrid.
   bool Covers(Position position) const;
   void Add(const OnePhaseEnds& record);
   Outcome Of(Position position) const;

@@ -17,7 +17,7 @@ namespace assent::coordinator {
 struct OperatorActs {
   // Older entries are dropped.
   static constexpr size_t kKeptMax = 10'000;
-  // Beyond this, the half with the oldest resolutions is forgotten.
+  // Beyond this many resolved transactions, the half with the oldest resolutions is dropped.
   static constexpr size_t kResolvedMax = 100'000;
   static constexpr size_t kResolutionsMax = 16;  // Of one transaction.
 
@@ -43,7 +43,7 @@ struct OperatorActs {
 
   uint64_t next_number() const { return kept.empty() ? 1 : kept.back().number + 1; }
   const std::string& chain() const { return kept.empty() ? before : kept.back().chain; }
-  // Null if it is not kept.
+  // Null if the entry does not exist or was dropped.
   const acts::Act* Find(uint64_t number) const;
   // Whether the entries before `number` ordered branches of this transaction committed. If they
   // disagree, returns the opposite of `wish`. nullopt if there are none.

@@ -15,7 +15,8 @@ PhaseTwo::PhaseTwo(Decision decision, const std::map<uint32_t, AppHeld>& app_hel
     if (auto known = app_held.find(decided.bqual.branch); known != app_held.end()) {
       branch.app_held = known->second;
       branch.left_to_app = EndedByApp(branch) && !MutantOn(Mutant::kGraceSkipped);
-      // Its evidence may predate the release, and then says that the application commits it.
+      // The evidence of a released branch may predate the release, and then wrongly names the
+      // application as the finisher.
       branch.missing = known->second.released;
       if (branch.left_to_app && branch.IsOfJoin() && MutantOn(Mutant::kHeldNotAwaited)) {
         branch.phase = BranchPhase::kDone;
@@ -83,7 +84,8 @@ bool PhaseTwo::IsMissing(const Gid& gid) const {
 
 // Model: TellCommit.
 SendFinish PhaseTwo::Tell(const Branch& branch) const {
-  // Given the evidence of a YES, an agent that finds no branch would report an abort as a hazard.
+  // An abort carries no evidence: given the evidence of a YES vote, an agent that finds no branch
+  // would report a hazard.
   return {GidOf(branch), commit_, commit_ ? branch.decided.evidence : "", branch.app_held,
           branch.missing};
 }
@@ -191,7 +193,8 @@ std::vector<PhaseTwoAction> PhaseTwo::On(const HeuristicLogged& event) {
 }
 
 std::vector<PhaseTwoAction> PhaseTwo::Acknowledge(const Branch& branch) const {
-  // The forget could reach the agent whose journal explains this hazard (protocols.md 10.2).
+  // Send no forget for an unexplained absence: it could reach the agent whose journal has the
+  // evidence that refutes the hazard (protocols.md 10.2).
   if (!ReporterOf(branch.end, branch.detail).empty()) return {};
   return {ForgetAtAgent{GidOf(branch)}};
 }

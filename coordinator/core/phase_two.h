@@ -79,7 +79,7 @@ struct ProposeHeuristic {
 };
 // Every branch is done: END may be written, lazily, batched with others.
 struct ProposeEnd {};
-// Nothing is left to wait for: `applied`, or a branch ended heuristically.
+// No branch is pending. `applied` is false if a branch ended heuristically.
 struct Applied {
   bool applied = true;
 };
@@ -120,13 +120,15 @@ class PhaseTwo {
   bool commits() const { return commit_; }
   const std::vector<Branch>& branches() const { return branches_; }
   bool AllDone() const;       // Every branch ended as decided.
-  bool HasHeuristic() const;  // At least one did not, or its outcome is unknown.
+  bool HasHeuristic() const;  // A branch ended against the decision, or its outcome is unknown.
   std::vector<Gid> Pending() const;
   bool AwaitsAgents() const;       // A branch is pending and not left to the application.
   bool AwaitsApplication() const;  // A branch is pending and left to the application.
-  bool AwaitsCaller() const;       // The same for the caller of Commit, which must not wait then.
+  // As AwaitsApplication, excluding branches of joins. The caller of Commit finishes such a branch
+  // itself, so Commit must not wait for it.
+  bool AwaitsCaller() const;
   bool IsLeftToApp(const Gid& gid) const;
-  // Whether an agent must not take the branch's absence for the application's commit.
+  // Whether an agent must not treat the branch's absence as a commit by the application.
   bool IsMissing(const Gid& gid) const;
   const Branch* Find(const Gid& gid) const;  // Null: the decision does not list it.
 
@@ -145,7 +147,8 @@ class PhaseTwo {
   std::vector<PhaseTwoAction> Acknowledge(const Branch& branch) const;
   Branch* Find(const Gid& gid);
   Gid GidOf(const Branch& branch) const { return {decision_.gtrid, branch.decided.bqual}; }
-  // Adds Applied, and ProposeEnd if all is well, once nothing is pending. Only once.
+  // Once no branch is pending, adds Applied, and also ProposeEnd unless a commit has a heuristic
+  // outcome. Does so at most once.
   void FinishIfNothingPending(std::vector<PhaseTwoAction>& actions);
 
   const Decision decision_;

@@ -24,7 +24,7 @@ struct BranchPlan {
   Act act = Act::kNothing;
   std::string why;
   std::optional<BranchEnd> ended{};  // If it has already ended; kHazard: outcome unknown.
-  bool overrules = false;            // It overrules a decision that its agent is executing.
+  bool overrules = false;            // The action contradicts a decision that its agent executes.
 };
 
 struct Wish {

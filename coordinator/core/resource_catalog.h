@@ -17,7 +17,7 @@ struct CatalogResource {
   std::string identity{};
   std::string server{};
   std::set<std::string> agents{};  // Each may have evidence in its journal.
-  bool pinned = false;  // It has a history, and only a new generation changes its identity.
+  bool pinned = false;  // The resource has a history: only a new generation changes its identity.
   // As in assent.v1.CatalogEntry.
   bool outbox = false;
   bool service = false;
@@ -40,7 +40,7 @@ struct ResourceCatalog {
   static constexpr size_t kAgentsMax = 10'000;  // Of one resource.
 
   void Apply(const CatalogChange& change);
-  // Merges it into the entry of its name. An overflow makes the catalog unconfirmed.
+  // Merges `resource` into the entry of its name. Exceeding a limit makes the catalog unconfirmed.
   void Add(const CatalogResource& resource);
   void Pin(const std::string& name, const std::string& identity);
   // Whether Add would change nothing.

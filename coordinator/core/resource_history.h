@@ -17,7 +17,7 @@ namespace assent::coordinator {
 // The upper half of a mark's number is its generation.
 inline constexpr int kMarkGenerationShift = 32;
 
-// Precedes a vote's position if no agent could write a mark since its transaction began.
+// The prefix of a vote's position if no agent could write a mark since the transaction began.
 inline constexpr std::string_view kUnwatched = "unwatched";
 
 // The period in which one run of one server takes the resource's branches.
@@ -28,13 +28,15 @@ struct Generation {
   std::string run{};
   Position since{};     // Transactions from this one on began in this generation.
   Position unbroken{};  // Transactions from this one on saw no server change except restarts.
-  bool positions_count = false;  // Its marks show that it has followed its predecessor.
+  // Whether the server's marks show that it has replicated from its predecessor. A position that it
+  // has received then proves that it has the branch.
+  bool positions_count = false;
   bool operator==(const Generation&) const = default;
 };
 
 struct LoggedMark {
   history::Mark row{};
-  bool stored = false;  // Otherwise only `position` can show that a server has it.
+  bool stored = false;  // The row was written. If not, only `position` can prove a server has it.
   std::string position{};
   bool operator==(const LoggedMark&) const = default;
 };
@@ -56,17 +58,18 @@ struct ResourceHistory {
   LoggedMark previous;
   uint64_t stored = 0;     // The number of the last stored mark.
   uint64_t unlisted = 0;   // The last mark that covers commits omitted from `branches`.
-  uint64_t fence = 0;      // A server without this mark needs an operator.
+  uint64_t fence = 0;      // A server without this mark must be accepted by an operator.
   std::string rival;       // The server against which the fence was raised.
-  uint64_t branches = 0;   // Committed so far. They are numbered from 1.
+  uint64_t branches = 0;   // The count of committed branches, which are numbered from 1.
   uint64_t checked = 0;    // No branch up to this one is late.
-  uint64_t last_late = 0;  // Derived from the other fields. 0: none.
+  uint64_t last_late = 0;  // The last late branch, derived from the other fields. 0: none.
   std::deque<RecentBranch> recent;
   bool operator==(const ResourceHistory&) const = default;
 
   uint64_t FirstRecent() const { return branches - recent.size() + 1; }
   const RecentBranch& Branch(uint64_t number) const { return recent[number - FirstRecent()]; }
-  // It voted in an earlier generation, and this generation's server was not checked for it.
+  // Whether the branch voted in an earlier generation, and this generation's server has not been
+  // checked for it.
   bool IsLate(uint64_t number) const;
   bool HasLate() const { return last_late > checked; }
   void FindLastLate();
@@ -83,7 +86,7 @@ struct GtridRange {
 };
 
 struct Loss {
-  static constexpr size_t kSuspectsMax = 10'000;  // Further ones extend a range.
+  static constexpr size_t kSuspectsMax = 10'000;  // Further suspects are added to `ranges`.
 
   bool proven = false;
   std::string cause{};
@@ -98,14 +101,14 @@ struct Loss {
   void Merge(const Loss& later);
 };
 
-// The record HISTORY.
+// The HISTORY record.
 struct HistoryChange {
   // The numbers are those of assent.v1.HistoryChange.Kind.
   enum class Kind : uint8_t { kGeneration = 1, kMark = 2, kFence = 3, kClear = 4 };
   Kind kind = Kind::kMark;
   std::string resource{};
   Generation generation{};  // With kMark and kFence, only its number.
-  LoggedMark mark{};        // With kGeneration, the last one that the new server has.
+  LoggedMark mark{};        // With kGeneration, the last mark that the new server has.
   uint64_t checked = 0;
   bool covers_unlisted = false;
   std::string rival{};

@@ -13,7 +13,7 @@ namespace assent::coordinator {
 
 class StageRecovery final : public CommitProtocol {
  public:
-  // AskAgain recalls the votes.
+  // The AskAgain event requests the votes from the agents again (a recall).
   explicit StageRecovery(const QuorumBegin& staged);
 
  private:

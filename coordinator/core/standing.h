@@ -4,11 +4,11 @@
 
 namespace assent::coordinator {
 
-// How the server behind an agent relates to the history of its resource.
+// The status of an agent's database server with respect to the history of its resource.
 enum class Standing : uint8_t {
-  kServing,    // It is the generation's server. Also assumed for an agent of an older version.
+  kServing,    // The generation's server. Also assumed for an agent of an older version.
   kUnchecked,  // A check or a new generation is in progress.
-  kAway,       // The agent can't use it, or has not answered in time.
+  kAway,       // The agent can't use the server, or has not answered in time.
   kStandby,
   kRefused,
 };

@@ -74,7 +74,7 @@ bool Continues(const ResourceHistory& history, const ServerCheck& check,
          (!replaced || MutantOn(Mutant::kHistoryIgnoresRow));
 }
 
-// A row remains from before `resource remove`, so the numbers continue from it.
+// A mark row may remain from before `resource remove`. The numbering then continues from it.
 HistoryChange FirstGeneration(const history::Report& report) {
   return {.kind = HistoryChange::Kind::kGeneration,
           .resource = report.resource,
@@ -120,7 +120,8 @@ Successor::Successor(const ResourceHistory& history, const ServerCheck& check,
   size_t index = check.probed.size();
   for (const LoggedMark* mark : {&history.previous, &history.mark}) {
     const bool received = PresenceAt(report, index++) == Presence::kReceived;
-    // A restored server can overtake a position, so the row counts wherever there is one.
+    // The log of a restored server can advance past a mark's position without containing the mark.
+    // The position therefore counts only if the mark was not stored, or the server reports no row.
     const bool by_position =
         !mark->stored || !report.row || MutantOn(Mutant::kHistoryTrustsPosition);
     if (received && by_position && mark->row.number > held_.row.number) {
@@ -139,7 +140,8 @@ bool Successor::IsRestart() const {
   return IsSameServer() && held_.stored && held_.row.number >= history_.mark.row.number;
 }
 
-// A lossless successor may lack the last mark, which no commit waits for.
+// Either of the last two marks suffices. Commits do not wait for marks, so a successor that lost no
+// commit may still lack the last one.
 bool Successor::IsNear() const { return held_.row.number >= history_.previous.row.number; }
 
 bool Successor::IsFenced() const {
@@ -155,7 +157,8 @@ std::optional<Torn> Successor::Judge(size_t probe) const {
     return check_.ended[probe] && !IsRestart() ? std::optional(Torn::kRecommitted) : std::nullopt;
   }
   if (number <= held_.row.branches && !history_.IsLate(number)) {
-    // A mark proves only the PREPARE. A branch of an earlier run may be a reported loss.
+    // A mark proves only that the branch was prepared, so it may still have been rolled back. If it
+    // voted in an earlier run, that loss may already have been reported.
     const bool undone = presence == Presence::kRolledBack &&
                         history_.Branch(number).stamp.run == history_.generation.run;
     return undone ? std::optional(Torn::kLost) : std::nullopt;

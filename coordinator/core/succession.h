@@ -32,21 +32,21 @@ inline bool IsSameRun(const history::Report& a, const history::Report& b) {
 bool Continues(const ResourceHistory& history, const ServerCheck& check,
                const history::Report& report);
 
-// The record that makes the server the resource's first.
+// The record that starts the resource's first generation, on the reported server.
 HistoryChange FirstGeneration(const history::Report& report);
 
-// The record for a check that was to write a mark.
+// The record for a check that requested a mark, whether or not the row could be written.
 HistoryChange MarkWritten(const ResourceHistory& history, const ServerCheck& check,
                           const history::Report& report);
 
-// Another server's answer to a complete check.
+// Evaluates a candidate for the next generation from its answer to a complete check.
 class Successor {
  public:
-  // `history` has had no HISTORY record since the check was sent.
+  // No HISTORY record may have been applied to `history` since the check was sent.
   Successor(const ResourceHistory& history, const ServerCheck& check,
             const history::Report& report);
 
-  // It may be a copy that diverged while another server took the resource's commits.
+  // Whether the server may be a copy that diverged while another one took the resource's commits.
   bool IsFenced() const;
   // `next` is the leader's next gtrid.
   HistoryChange NextGeneration(const DecisionTable& table, const Gtrid& next) const;

@@ -76,7 +76,8 @@ std::vector<Action> ThreePhase::Ask(const std::vector<quorum::Proposer::Ask>& as
 
 std::vector<Action> ThreePhase::On(const VoterAnswered& event) {
   if (phase() != Phase::kProposed) return {};
-  // Every voter voted YES to this leader, so a later leader has since told this one to forget.
+  // Every voter voted YES to this leader, so Refused can only mean that a later leader has told the
+  // voter to forget the transaction. It does not imply an abort.
   if (!resumed_ && std::holds_alternative<quorum::Refused>(event.answer)) return {};
   return SettleIfDecided(Ask(proposer_->Take(event.voter, event.answer), /*group_too=*/true));
 }
@@ -87,7 +88,8 @@ std::vector<Action> ThreePhase::On(const AskAgain&) {
   return SettleIfDecided(Ask(idle ? proposer_->Elect() : proposer_->Again(), /*group_too=*/true));
 }
 
-// A deposed leader can't log the outcome, and may have asked voters that were told to forget.
+// A resumed transaction aborts only once DECIDE-A is applied. A deposed leader can't log that
+// record, and its answers may come from voters that were already told to forget the transaction.
 std::vector<Action> ThreePhase::On(const DecisionApplied& event) {
   if (phase() != Phase::kProposed || event.accepted) return {};
   return Abort({.cause = event.why_not});

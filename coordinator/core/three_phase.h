@@ -25,7 +25,7 @@ class ThreePhase final : public CommitProtocol {
   // The number of voters, including the group if it is one.
   static size_t VotersOf(size_t branches) { return branches % 2 == 0 ? branches + 1 : branches; }
   // The transaction's proposer, which shows its progress. Null if the voters were not asked yet, or
-  // it has none.
+  // if `core` is not a three-phase commit.
   static const quorum::Proposer* ProposerOf(const CommitProtocol& core);
 
  private:

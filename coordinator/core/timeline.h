@@ -12,12 +12,12 @@ namespace assent::coordinator {
 
 // A time is unset if the stage was not reached, or was reached under another leader.
 struct Timeline {
-  MonotonicTime begun{};  // Or when this node learned of it.
+  MonotonicTime begun{};  // Or when this node learned of the transaction.
   MonotonicTime commit_asked{};
   MonotonicTime proposed{};  // All votes are in; the decision was proposed.
   MonotonicTime decided{};
   MonotonicTime ended{};  // Nothing is left to wait for.
-  MonotonicTime came{};   // When the Begin call arrived. Unset if it was begun ahead, or elsewhere.
+  MonotonicTime came{};   // When the Begin call arrived. Unset if begun in advance or elsewhere.
 };
 
 struct BranchTimeline {
@@ -27,8 +27,8 @@ struct BranchTimeline {
   MonotonicTime ended{};
 };
 
-// The agent that holds a branch's session or, for an app-held branch, is responsible for it.
-// Afterwards, the agent that finished it.
+// The agent that holds a branch's session or, for an app-held branch, is responsible for it. Once
+// the branch has ended, the agent that finished it.
 struct BranchHolder {
   std::string agent_id;  // Empty if no agent was involved.
   uint64_t incarnation = 0;

@@ -322,7 +322,7 @@ Result<Value> TypedColumn::Sum(std::span<const size_t> rows) const {
   Value sum;
   for (const size_t row : rows) {
     const TypedCell& cell = cells_[row];
-    // SHOW STATUS, for one, returns numbers as text.
+    // Text is accepted because some statements, such as SHOW STATUS, return numbers as text.
     const bool addable =
         cell.kind == ColumnKind::kNumber || cell.kind == ColumnKind::kJson || IsText(cell.kind);
     if (IsNull(cell.value) || (addable && AddTo(&sum, cell.value))) continue;

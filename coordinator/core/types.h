@@ -54,11 +54,11 @@ struct AbortReason {
 struct AppHeld {
   std::string connection_id;  // The database's id of the session; may be empty.
   Finisher finisher = Finisher::kAgent;
-  MonotonicTime named{};     // The session had this id no later than this.
+  MonotonicTime named{};     // The session already had `connection_id` at this time.
   bool promoted = false;     // Its transaction began before the branch was registered.
   std::string local_name{};  // Of a promoted branch on MariaDB or MySQL.
   std::string join{};        // The id of the join that AddBranch named, if any.
-  bool released = false;     // That join's service has left it to the agent.
+  bool released = false;     // The join's service has left finishing to the agent.
 
   bool operator==(const AppHeld&) const = default;
 };
@@ -83,7 +83,7 @@ struct Decision {
   // The numbers of branches that voted read-only after an earlier attempt was voided. That attempt
   // may still be prepared, and no attempt of these branches may ever be committed.
   std::vector<uint32_t> voided_readers{};
-  std::string label{};  // Empty: none, or the group keeps none.
+  std::string label{};  // Empty if there is none, or the group does not log labels.
   uint64_t at_ms = 0;   // When it was proposed, since 1970; 0: not recorded.
 
   bool operator==(const Decision&) const = default;
