@@ -1,10 +1,10 @@
-// The face of the durable decision log: opaque records, appended in order, applied in order.
+// The interface of the durable decision log: opaque records, appended and applied in order.
 //
-// Behind this door stands one engine at a time: a group of one node or several, each with its own
-// disk (txlog/replicated), or one whose log lives in etcd (txlog/etcd). Nothing above may depend on
-// which. txlog never parses a record.
+// One engine at a time implements it: a group of one or more nodes, each with its own disk
+// (txlog/replicated), or a group whose log is stored in etcd (txlog/etcd). Callers must not depend
+// on the engine. txlog never parses a record.
 //
-// Words are those of the Raft paper (Ongaro, Ousterhout 2014): term, index, applied, snapshot.
+// Terminology follows the Raft paper (Ongaro, Ousterhout 2014): term, index, applied, snapshot.
 #pragma once
 
 #include <cstdint>
@@ -20,19 +20,20 @@ namespace assent::txlog {
 using Term = uint64_t;
 using Index = uint64_t;
 
-// The largest record that Propose takes. Larger ones are refused, nothing written.
+// The maximum size of a record. Propose refuses larger ones without writing anything.
 inline constexpr size_t kRecordBytesMax = 1 << 20;
 
-// What became of a proposal.
+// The result of a proposal.
 enum class Fate {
-  kDurable,  // A majority has forced the record to disk: it will be applied, everywhere, in this
-             // order. That is not yet a decision: see Listener::OnApplied.
+  // A majority has fsynced the record: every node will apply it, in this order. That is not yet a
+  // decision: see Listener::OnApplied.
+  kDurable,
   kRefused,  // Nothing was written, and never will be. Aborting is safe.
-  kInDoubt,  // Leadership was lost midway; only what is applied later can tell.
+  kInDoubt,  // Leadership was lost midway; only entries applied later show the result.
 };
 
-// One entry of the log that has taken effect. An empty record is the log's own: the no-op that a
-// leader commits at the start of its term.
+// An applied log entry. An empty record is internal: the no-op that a leader commits at the start
+// of its term.
 struct Applied {
   Index index = 0;
   Term term = 0;
@@ -42,20 +43,20 @@ struct Applied {
 // A node of the group.
 struct Member {
   uint64_t id = 0;           // From 1. Never given to another node, not even after removal.
-  std::string peer_address;  // Where the other nodes find it, "host:port".
-  std::string address;       // Where clients and agents find it.
-  bool voter = true;         // Otherwise a learner: it gets every entry and counts for nothing.
+  std::string peer_address;  // The "host:port" for other nodes.
+  std::string address;       // The address for clients and agents.
+  bool voter = true;         // False: a learner, which receives entries but is in no quorum.
 
   bool operator==(const Member&) const = default;
 };
 
-// Who belongs to the group and who leads it, as far as this node knows.
+// The group's members and leader, as far as this node knows.
 struct Group {
   Term term = 0;
-  uint64_t leader = 0;  // 0: unknown, or nobody.
+  uint64_t leader = 0;  // 0: there is no known leader.
   std::vector<Member> members;
 
-  // The leader's own record, if it is known.
+  // The leader's entry in `members`; null if it is unknown.
   const Member* Leader() const {
     for (const Member& member : members) {
       if (member.id == leader) return &member;
@@ -66,7 +67,7 @@ struct Group {
   bool operator==(const Group&) const = default;
 };
 
-// How far a member has come, as the leader sees it.
+// A member's replication progress, as the leader sees it.
 struct MemberProgress {
   Member member;
   Index match_index = 0;  // It holds every entry up to here, durably.
@@ -92,18 +93,19 @@ struct MembershipChange {
   Member member;
 };
 
-// What the log tells its owner. All calls come from the log thread (or one that does its work just
-// then: never two at a time), in log order, and must not block: post them to the driver's queue.
+// Notifications from the log to its owner. Calls come from the log thread, or from a thread that is
+// temporarily doing its work, one at a time and in log order. They must not block: post them to the
+// driver's queue.
 class Listener {
  public:
   virtual ~Listener() = default;
 
-  // Everything before is replaced by this state (as given to SaveSnapshot once). Only at start, or
-  // when a follower was too far behind.
+  // Replaces all applied state with `state`, which was once passed to SaveSnapshot. Called only at
+  // startup, or when a follower has fallen too far behind.
   virtual void OnSnapshot(Index index, Term term, std::string state) = 0;
 
-  // Entries took effect, in order, without gap. A proposal's `done(kDurable)` comes before or after
-  // the OnApplied that carries its record; only the latter decides anything.
+  // Delivers committed entries, in order and without gaps. A proposal's `done(kDurable)` may run
+  // before or after the OnApplied that carries its record; only OnApplied makes it a decision.
   virtual void OnApplied(std::vector<Applied> entries) = 0;
 
   // This node leads in `term`, or (leader = false) no longer does. Leadership is announced as soon
@@ -114,8 +116,8 @@ class Listener {
   // The log has grown past its limit since the last snapshot: call SaveSnapshot when convenient.
   virtual void OnSnapshotWanted() = 0;
 
-  // The members, or what is known of the leader, have changed. Before the first OnLeadership at
-  // least once.
+  // The membership or the known leader has changed. Called at least once before the first
+  // OnLeadership.
   virtual void OnGroup(Group /*group*/) {}
 };
 
@@ -134,13 +136,13 @@ class DecisionLog {
   // is applied and this record was not among the applied ones, it never will be. Truncation here
   // proves nothing (docs/internals/protocols.md).
   //
-  // Errors: none but the three fates. A full disk refuses. A failed fsync ends the process, since
-  // the page cache can't be trusted afterwards.
+  // The three values of Fate cover all errors; a full disk gives kRefused. A failed fsync
+  // terminates the process, since the page cache can't be trusted afterwards.
   virtual void Propose(std::string record, Term term, std::function<void(Fate)> done) = 0;
 
-  // As Propose, but alone it begins no append: it goes behind the record of the next Propose and,
-  // where the engine can, shares its forced write. For what nobody waits for. An engine may take it
-  // at once.
+  // As Propose, but does not start an append: the record follows that of the next Propose and, if
+  // the engine supports it, shares its fsync. For records that no caller waits for. An engine may
+  // also append it immediately.
   virtual void ProposeWithNext(std::string record, Term term, std::function<void(Fate)> done) {
     Propose(std::move(record), term, std::move(done));
   }
@@ -159,20 +161,20 @@ class DecisionLog {
     SaveSnapshot(index, encode());
   }
 
-  // Runs `done` once the change is committed. Only a leader can do it.
-  // UNAVAILABLE: this node does not lead (ask the leader), or lost the lead meanwhile (list the
-  // members to learn the outcome). FAILED_PRECONDITION: another change is under way, the member is
-  // not in the state that the change needs, or the group would be left without a voter; the message
-  // says which. ALREADY_EXISTS: the id belongs to a member (of former ones nobody
-  // knows: never use an id twice). NOT_FOUND: no such member.
+  // Runs `done` once the change is committed. Leader only.
+  // UNAVAILABLE: this node is not the leader (ask the leader), or lost leadership meanwhile (list
+  // the members to learn the outcome). FAILED_PRECONDITION: another change is in progress, the
+  // member is not in the required state, or no voter would remain; the message says which.
+  // ALREADY_EXISTS: the id belongs to a member (former members are not remembered, so the caller
+  // must never reuse an id). NOT_FOUND: no such member.
   virtual void ChangeMembership(MembershipChange change, std::function<void(Status)> done) = 0;
 
-  // Hands the lead to voter `to` (0: whoever is furthest). No proposal is taken meanwhile.
-  // OK: this node no longer leads. UNAVAILABLE: it does not lead, or the other did not take over
-  // within an election timeout; this node then leads on. NOT_FOUND: no such voter.
+  // Transfers leadership to voter `to` (0: the most up-to-date one), refusing proposals meanwhile.
+  // OK: this node is no longer the leader. UNAVAILABLE: it is not the leader, or it remains leader
+  // because the target did not take over within an election timeout. NOT_FOUND: no such voter.
   virtual void TransferLeadership(uint64_t to, std::function<void(Status)> done) = 0;
 
-  // What the leader knows of everybody; a follower knows only the group.
+  // A leader reports the progress of every member; a follower reports only the group.
   virtual void ListMembers(std::function<void(GroupProgress)> done) = 0;
 };
 

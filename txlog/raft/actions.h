@@ -1,9 +1,9 @@
-// What the shell must do next, in this order.
+// The actions that the shell must perform, in order.
 //
-// Writes (SaveHardState, WriteEntries, InstallFromStaged) carry rising numbers and go to the disk
-// one after another; the shell may force many together and says how far it is with Forced. It need
-// not wait: a Send that depends on a write names it, every other action is done at once, beside the
-// disk.
+// Writes (SaveHardState, WriteEntries, InstallFromStaged) have increasing numbers and go to disk in
+// that order. The shell may fsync several together, and reports its progress with Forced. It need
+// not wait for the disk: a Send that depends on a write names it, and every other action is
+// performed immediately.
 #pragma once
 
 #include <cstdint>
@@ -23,14 +23,15 @@ struct SaveHardState {
 
 struct WriteEntries {
   uint64_t write = 0;
-  // The log goes on behind its end here, unless `truncate`: then whatever stands at the first
-  // entry's index and behind is cut off first.
+  // If set, the entries at and after the first new entry's index are removed first. Otherwise the
+  // new entries follow the end of the log.
   bool truncate = false;
   std::vector<Entry> entries;  // At least one.
 };
 
-// The staged snapshot takes force: its state is handed to the owner (Listener::OnSnapshot) in place
-// of everything applied before, and the log is cut: up to its index if `keep_tail`, else wholly.
+// Installs the staged snapshot. Its state is passed to the owner (Listener::OnSnapshot) and
+// replaces all applied state. The log is discarded: up to the snapshot's index if `keep_tail`, else
+// entirely.
 struct InstallFromStaged {
   uint64_t write = 0;
   SnapshotMeta meta;
@@ -39,10 +40,11 @@ struct InstallFromStaged {
 
 struct Send {
   Message message;
-  uint64_t after_write = 0;  // Not before this write is forced. 0: at once.
+  uint64_t after_write = 0;  // Send only after this write is fsynced. 0: immediately.
 };
 
-// Committed, and on this disk. In log order without gap, behind everything handed over before.
+// Entries that are committed and locally durable. They follow the previously applied ones in log
+// order, without a gap.
 struct Apply {
   std::vector<Entry> entries;
 };
@@ -52,22 +54,23 @@ struct ProposalFates {
   std::vector<uint64_t> ids;
 };
 
-// This node has won `term` (leader == own id), or follows `leader` (kNobody: knows none).
+// This node has won `term` (`leader` is its own id), or follows `leader` (kNobody: unknown).
 struct LeadershipChanged {
   Term term = 0;
   NodeId leader = kNobody;
 };
 
-// The members changed, by an entry that may still be taken back: who may be talked to.
+// The membership, and so the set of permitted peers, has changed. The entry that changed it may
+// still be truncated.
 struct MembersChanged {
   Config config;
 };
 
-// Everything committed when the barrier came has been handed over by Apply.
+// Apply has delivered all entries that were committed when these barriers arrived.
 struct ReadReady {
   std::vector<uint64_t> ids;
 };
-// Not the leader, or too many wait.
+// This node is not the leader, or too many barriers are waiting.
 struct ReadsRefused {
   std::vector<uint64_t> ids;
 };
@@ -78,17 +81,17 @@ enum class MembershipAnswer {
   kNotYet,       // The leader has not committed an entry of its own term yet: try again.
   kBusy,         // Another change, or a transfer, is under way: try again.
   kNotCaughtUp,  // The learner lacks too many entries: try again later.
-  kWrongMember,  // No such member, or already one, or no learner.
+  kWrongMember,  // The node is not a member, is already a member, or is not a learner.
   kLastVoter,    // A group without voters could decide nothing.
-  kTooMany,      // kMembersMax.
-  kInDoubt,      // Leadership was lost meanwhile: look at the members the next leader has.
+  kTooMany,      // The group already has kMembersMax members.
+  kInDoubt,      // Leadership was lost meanwhile: check the next leader's membership.
 };
 struct MembershipAnswered {
   uint64_t id = 0;
   MembershipAnswer answer = MembershipAnswer::kDone;
 };
 
-// moved: this node no longer leads. Otherwise it leads on, or never did.
+// `moved`: this node has stepped down. Otherwise it remains the leader, or never was.
 struct TransferEnded {
   uint64_t id = 0;
   bool moved = false;
@@ -99,18 +102,18 @@ struct ReadEntries {
   NodeId peer = kNobody;
   Index from = 0;
   Index to = 0;
-  uint64_t bytes_max = 0;  // Stop before more than this, but not before the first entry.
+  uint64_t bytes_max = 0;  // The size limit; at least one entry is read regardless.
 };
 
 // Once Applied says that the owner has caught up: save a snapshot, then SnapshotSaved.
 struct SnapshotWanted {};
-// A snapshot covers the log up to here: it will not be asked for again.
+// A snapshot covers the log up to `index`; the core will not read those entries again.
 struct Compact {
   Index index = 0;
   Term term = 0;
 };
 
-// Reads a piece of the snapshot `index`. Answered by SnapshotChunkRead.
+// Reads a chunk of the snapshot at `index`. Answered by SnapshotChunkRead.
 struct ReadSnapshotChunk {
   NodeId peer = kNobody;
   Index index = 0;
@@ -118,8 +121,8 @@ struct ReadSnapshotChunk {
   uint64_t bytes_max = 0;
 };
 
-// Keeps a piece of a snapshot that is being received; offset 0 discards what was staged before.
-// With the last piece, makes it a durable file (not yet in force), then SnapshotStaged.
+// Stores a chunk of an incoming snapshot; offset 0 discards any previously staged data. After the
+// last chunk, the shell makes the file durable without installing it, and posts SnapshotStaged.
 struct StageSnapshotChunk {
   SnapshotMeta meta;
   uint64_t offset = 0;
@@ -127,7 +130,8 @@ struct StageSnapshotChunk {
   bool last = false;
 };
 
-// A broken invariant: going on would risk data. End the process; `why` is for the operator.
+// An invariant is violated, so continuing would risk data loss. Terminate the process; `why` is for
+// the operator.
 struct Halt {
   std::string why;
 };

@@ -1,5 +1,5 @@
-// Membership and its bytes: a version, then for each member its id (8 bytes), voter or not (1), the
-// address's length (1) and the address. Numbers are little-endian.
+// Membership and its encoding: a version, then for each member its id (8 bytes), a voter flag (1),
+// the address's length (1) and the address. Numbers are little-endian.
 #include <algorithm>
 #include <utility>
 

@@ -1,4 +1,5 @@
-// What belongs to every role: the start, writes and what depends on them, commitment, application.
+// Code shared by all roles: startup, writes and the messages that depend on them, commitment and
+// application.
 #include "txlog/raft/core.h"
 
 #include <algorithm>
@@ -29,7 +30,7 @@ void Raft::Core::Break(std::string why) {
   Do(Halt{std::move(why)});
 }
 
-// ---- The start --------------------------------------------------------------------------------
+// ---- Startup ----------------------------------------------------------------------------------
 
 void Raft::Core::On(Start& event) {
   started_ = true;
@@ -39,7 +40,7 @@ void Raft::Core::On(Start& event) {
   configs_ = {{snapshot_.index, snapshot_.config}};
   commit_ = applied_ = snapshot_.index;
   for (Entry& entry : event.entries) {
-    // A log that parts from the snapshot holds nothing that was ever committed behind it.
+    // A log that diverges from the snapshot holds no committed entry after it.
     const bool parts = entry.index == snapshot_.index && entry.term != snapshot_.term;
     if (parts || entry.index > log_.last_index() + 1) {
       cut_next_ = true;
@@ -59,7 +60,7 @@ void Raft::Core::On(Start& event) {
   forced_ = log_.last_index();
   ResetElectionTimer();
   Do(MembersChanged{config()});
-  // There is nobody to wait for.
+  // A sole voter need not wait for an election timeout.
   if (MayCampaign() && IsSoleVoter()) StartElection(false);
 }
 
@@ -85,7 +86,7 @@ void Raft::Core::SaveHard() {
 void Raft::Core::SendTo(NodeId to, Body body, Index log_index) {
   uint64_t after = 0;
   if (hard_state_ != hard_forced_) {
-    // Not written yet, or refused for lack of room: it is tried again whenever it is needed.
+    // The hard state is not written yet, or the disk was full: retry whenever a message needs it.
     if (hard_write_ == 0) SaveHard();
     after = hard_write_;
   }
@@ -102,7 +103,7 @@ uint64_t Raft::Core::WriteThatForces(Index index) const {
 }
 
 void Raft::Core::AppendToLog(std::vector<Entry> entries, bool truncate) {
-  // No entry stands on the disk whose term the hard state there does not know.
+  // No entry on disk may have a higher term than the hard state on disk.
   if (hard_state_ != hard_forced_ && hard_write_ == 0) SaveHard();
   if (truncate) CutLog(entries.front().index - 1);
   if (broken_) return;
@@ -133,7 +134,7 @@ void Raft::Core::CutLog(Index last_kept) {
   received_ = std::min(received_, last_kept);
   for (Write& write : writes_) write.last = std::min(write.last, last_kept);
   if (MutantOn(Mutant::kRaftKeepConfigAfterTruncate)) return;
-  // A membership that was never committed is taken back with its entry (thesis 4.1).
+  // Truncating an uncommitted membership entry restores the previous membership (thesis 4.1).
   const size_t configs = configs_.size();
   while (configs_.size() > 1 && configs_.back().index > last_kept) configs_.pop_back();
   if (configs_.size() < configs) Do(MembersChanged{config()});
@@ -173,12 +174,12 @@ void Raft::Core::On(DiskFull& event) {
   disk_full_ = true;
   if (hard_write_ >= event.write) hard_write_ = 0;
   hard_dirty_ = false;
-  // A snapshot takes force without needing room.
+  // Installing a staged snapshot needs no disk space.
   std::erase_if(writes_, [](const Write& write) { return !write.install; });
   Index end = forced_;
   for (const Write& write : writes_) end = std::max(end, write.last);
-  // As after a crash that loses what was not forced: of what this node promised nothing is lost,
-  // and what it has merely sent out others may keep.
+  // This is equivalent to a crash that loses the writes not yet fsynced: nothing that this node
+  // acknowledged is lost, and peers may keep the entries that it has only sent.
   if (role_ == Role::kLeader) LoseLeadership(end);
   CutLog(end);
   commit_ = std::min(commit_, log_.last_index());
@@ -200,7 +201,7 @@ void Raft::Core::AdvanceCommit(Index index) {
 }
 
 void Raft::Core::HandOver() {
-  // Only what is forced here too: a snapshot taken of it never runs ahead of this node's log.
+  // Apply only locally fsynced entries, so that a snapshot is never ahead of this node's log.
   const Index limit = std::min({commit_, forced_, log_.last_index()});
   Apply apply;
   uint64_t bytes = 0;
@@ -291,7 +292,7 @@ void Raft::Core::On(Received& event) {
 void Raft::Core::On(Tick&) {
   if (role_ == Role::kLeader) return LeaderTick();
   ++election_elapsed_;
-  // Nobody to wait for, unless the leader that made it so still leads.
+  // A sole voter campaigns immediately, unless the leader that made it the sole voter still leads.
   const bool alone = IsSoleVoter() && role_ == Role::kFollower && leader_ == kNobody;
   if (!alone && election_elapsed_ < election_timeout_) return;
   if (MayCampaign()) return StartPreVote();

@@ -1,6 +1,6 @@
-// The inside of Raft (raft.h). Its parts: core.cc what belongs to every role (writes, commitment,
-// the start), election.cc, leader.cc sending and counting, follower.cc receiving, snapshots.cc both
-// ends of a snapshot, membership.cc with transfer.
+// The implementation of Raft (raft.h), divided into core.cc (startup, writes and commitment, for
+// all roles), election.cc, leader.cc (replication and quorum counting), follower.cc, snapshots.cc
+// (sending and receiving) and membership.cc (including leadership transfer).
 #pragma once
 
 #include <deque>
@@ -25,12 +25,12 @@ class Raft::Core {
  private:
   friend class Raft;
 
-  // A write that is not forced yet.
+  // A write that is not fsynced yet.
   struct Write {
     uint64_t number = 0;
     bool install = false;
     std::optional<HardState> hard_state;
-    Index last = 0;  // Once forced, so is the log up to here: as far as it still is that log.
+    Index last = 0;  // The write makes the log durable up to here. Truncation lowers it.
   };
   struct ConfigAt {
     Index index = 0;
@@ -79,14 +79,14 @@ class Raft::Core {
 
   void Do(Action action) { actions_.push_back(std::move(action)); }
   void Break(std::string why);
-  // Sends once the hard state is forced, and the log up to `log_index`.
+  // Sends once the hard state and the log up to `log_index` are fsynced.
   void SendTo(NodeId to, Body body, Index log_index = 0);
   void SetHardState(HardState state);
   void SaveHard();
   void ForceUpTo(uint64_t number);
   uint64_t WriteThatForces(Index index) const;
-  // Appends to the log and has it written. The first one follows the log, or, with `truncate`,
-  // replaces what stands there.
+  // Appends entries to the log and issues their write. They follow the end of the log or, with
+  // `truncate`, replace its suffix.
   void AppendToLog(std::vector<Entry> entries, bool truncate);
   void CutLog(Index last_kept);
   void NoteConfig(const Entry& entry);
@@ -160,24 +160,24 @@ class Raft::Core {
   bool started_ = false;
   bool broken_ = false;
 
-  // What must survive, and how much of it does.
+  // Persistent state, and how much of it is durable.
   HardState hard_state_;
   HardState hard_forced_;
-  uint64_t hard_write_ = 0;  // Which write will force hard_state_; 0: none.
+  uint64_t hard_write_ = 0;  // The write that persists hard_state_; 0: none.
   bool hard_dirty_ = false;  // Changed in this step, and not written yet.
   LogView log_;
   Index forced_ = 0;
   std::deque<Write> writes_;
   uint64_t next_write_ = 1;
   bool disk_full_ = false;
-  bool cut_next_ = false;  // The disk's log may be longer than ours.
+  bool cut_next_ = false;  // The log on disk may be longer than log_.
 
   Index commit_ = 0;
-  Index applied_ = 0;  // Handed over.
+  Index applied_ = 0;  // The last index delivered to the owner.
   std::deque<Applying> applying_;
   uint64_t applying_bytes_ = 0;
   uint64_t unapplied_bytes_ = 0;
-  std::vector<ConfigAt> configs_ = {ConfigAt{}};  // The first one is in force at the log's base.
+  std::vector<ConfigAt> configs_ = {ConfigAt{}};  // The first one applies at the log's base.
   SnapshotMeta snapshot_;
   uint64_t bytes_behind_snapshot_ = 0;
   bool snapshot_wanted_ = false;
@@ -191,16 +191,16 @@ class Raft::Core {
   uint32_t election_timeout_ = 0;
   std::map<NodeId, bool> votes_;
 
-  // Of a follower.
-  Index received_ = 0;  // The same as this term's leader's up to here.
+  // Follower state.
+  Index received_ = 0;  // The log matches that of this term's leader up to here.
   std::optional<Receiving> receiving_;
 
-  // Of a leader.
+  // Leader state.
   std::vector<Peer> peers_;
   uint32_t heartbeat_elapsed_ = 0;
   uint32_t quorum_elapsed_ = 0;
   bool own_term_committed_ = false;
-  Index sent_ = 0;  // No entry behind has left for any peer.
+  Index sent_ = 0;  // No later entry has been sent to any peer.
   std::deque<Pending> pending_;
   uint64_t uncommitted_bytes_ = 0;
   ReadBarriers reads_;

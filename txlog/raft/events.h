@@ -1,4 +1,4 @@
-// What can happen to a core. The shell posts these in the order in which they happened.
+// The core's input events. The shell posts them in the order in which they occurred.
 #pragma once
 
 #include <cstdint>
@@ -12,14 +12,15 @@
 
 namespace assent::txlog::raft {
 
-// First and once: what the disk holds, all of it forced.
+// The first event, posted once: the state on disk, all of which must be fsynced.
 struct Start {
   HardState hard_state;
-  // The newest snapshot, already told to the owner. Without one: index 0 and the first members of a
-  // new group, or no members for a node that waits to be added.
+  // The newest snapshot, already delivered to the owner. If there is none: index 0, with the
+  // initial members of a new group, or with no members for a node that waits to be added.
   SnapshotMeta snapshot;
-  // The log, rising without gap; what the snapshot covers is skipped, and all of it if it does not
-  // fit behind the snapshot (a crash came between a received snapshot and the log's reset).
+  // The log, with consecutive indexes. Entries that the snapshot covers are skipped. All entries
+  // are skipped if they do not continue the snapshot, as after a crash between installing a
+  // received snapshot and resetting the log.
   std::vector<Entry> entries;
 };
 
@@ -29,32 +30,31 @@ struct Received {
   Message message;
 };
 
-// An id is the shell's: opaque, and answered exactly once.
+// The shell assigns the ids. They are opaque, and each is answered exactly once.
 struct Proposal {
   uint64_t id = 0;
   std::string record;  // 1 to kRecordBytesMax bytes.
 };
-// All meant for `term`. Answered by ProposalFates.
+// Proposals that are valid only in `term`. Answered by ProposalFates.
 struct Propose {
   Term term = 0;
   std::vector<Proposal> proposals;
 };
 
-// Every SaveHardState, WriteEntries and InstallFromStaged up to number `write` is on the disk,
-// forced.
+// Every SaveHardState, WriteEntries and InstallFromStaged up to number `write` is fsynced.
 struct Forced {
   uint64_t write = 0;
 };
 
-// No room: write number `write`, and every SaveHardState and WriteEntries that was handed out after
-// it before this event is stepped, was not done, nor will be, and no Send that names one of them
-// was sent. An InstallFromStaged is still to be done: its state is the owner's already. Those
-// before it are forced. A leader steps down. Nothing is appended until DiskFine; hard state is
-// still tried.
+// The disk is full. Writes before number `write` are fsynced. That write, and every later
+// SaveHardState and WriteEntries issued before the core processes this event, is dropped for good,
+// and no Send that depends on one of them was sent. An InstallFromStaged must still be performed,
+// because the owner already has its state. A leader steps down. No entries are appended until
+// DiskFine; hard state writes are still attempted.
 struct DiskFull {
   uint64_t write = 0;
 };
-// There is room again, or it is worth a try.
+// Disk space is available again, or a retry is due.
 struct DiskFine {};
 
 // The answer to ReadEntries. Entries from `from` on, without gap; at least one unless `gone`.
@@ -65,10 +65,10 @@ struct EntriesRead {
   bool gone = false;  // Compacted meanwhile.
 };
 
-// The owner's state at meta.index is a durable snapshot on this disk.
+// The owner's state at `index` is durable in a local snapshot.
 struct SnapshotSaved {
   Index index = 0;
-  bool ok = true;  // False: it could not be written; the older one stands.
+  bool ok = true;  // False: the write failed, and the previous snapshot remains current.
 };
 
 // The answer to ReadSnapshotChunk.
@@ -81,10 +81,10 @@ struct SnapshotChunkRead {
   bool gone = false;  // That snapshot was replaced by a newer one.
 };
 
-// The received snapshot, whose last piece was staged, is a durable file; not yet in force.
+// The received snapshot is completely staged and durable, but not installed yet.
 struct SnapshotStaged {
   Index index = 0;
-  bool ok = true;  // False: no room. It will be sent again.
+  bool ok = true;  // False: the disk is full. The leader will resend the snapshot.
 };
 
 // Answered by ReadReady or ReadsRefused.
@@ -107,7 +107,7 @@ struct TransferLeadership {
   NodeId to = kNobody;
 };
 
-// The owner is done with everything that Apply handed over up to here.
+// The owner has processed all entries that Apply delivered, up to `index`.
 struct Applied {
   Index index = 0;
 };

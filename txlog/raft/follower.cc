@@ -17,8 +17,8 @@ void Raft::Core::FollowLeader(NodeId leader) {
   ResetElectionTimer();
 }
 
-// Memory is only refused while waiting alone will free some: what is not committed yet may need
-// further entries to become so.
+// The memory limit applies only while committed entries wait to be applied, which will free memory.
+// Uncommitted entries may need further entries before they can commit.
 bool Raft::Core::HasRoom() const {
   if (disk_full_) return false;
   return unapplied_bytes_ <= options_.unapplied_bytes_max || commit_ <= applied_;
@@ -38,14 +38,14 @@ void Raft::Core::Refuse(const Message& message, const AppendEntries& body) {
 void Raft::Core::Handle(const Message& message, AppendEntries& body) {
   std::vector<Entry>& entries = body.entries;
   for (size_t i = 0; i < entries.size(); ++i) {
-    if (entries[i].index != body.prev_index + 1 + i) return;  // No leader sends that.
+    if (entries[i].index != body.prev_index + 1 + i) return;  // Malformed message.
   }
   FollowLeader(message.from);
   if (broken_) return;
   AppendReply reply{.success = true, .prev_index = body.prev_index};
   reply.match = body.prev_index + entries.size();
 
-  // Up to the commit index the logs are the same, if Raft holds.
+  // Raft guarantees that the logs match up to the commit index.
   if (body.prev_index == commit_ && log_.TermAt(commit_) &&
       *log_.TermAt(commit_) != body.prev_term && body.prev_index > 0) {
     return Break("the leader's entry " + std::to_string(commit_) + " has term " +
@@ -62,8 +62,8 @@ void Raft::Core::Handle(const Message& message, AppendEntries& body) {
     if (entry.index > commit_ && log_.TermAt(entry.index) != entry.term) break;
     ++known;
   }
-  // An entry that is there already proves nothing about those behind it: it stays, and they do. A
-  // message that was overtaken must not cut off what was acknowledged since.
+  // A matching entry says nothing about the entries after it, so all of them are kept. A reordered
+  // message must not truncate entries that were acknowledged since it was sent.
   if (MutantOn(Mutant::kRaftTruncateOnMatch)) {
     known = std::min<size_t>(known, commit_ > body.prev_index ? commit_ - body.prev_index : 0);
   }
@@ -87,7 +87,7 @@ void Raft::Core::Handle(const Message& message, AppendEntries& body) {
 void Raft::Core::Handle(const Message& message, const Heartbeat& body) {
   FollowLeader(message.from);
   if (broken_) return;
-  // The leader counts on no more than what this node acknowledged, and so still has.
+  // A heartbeat's commit index covers only entries that this node acknowledged, and so still has.
   AdvanceCommit(std::min(body.commit, log_.last_index()));
   SendTo(message.from, HeartbeatReply{.read_round = body.read_round,
                                       .sent = body.sent,

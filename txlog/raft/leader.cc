@@ -1,5 +1,5 @@
-// A leader's work: feeding each peer what it lacks, counting what a majority has, proving by rounds
-// of heartbeats that it still leads (paper 5.3, 5.4; thesis 6.4, 10.2).
+// The leader replicates entries to each peer, commits those that a majority has, and confirms its
+// leadership with rounds of heartbeats (paper 5.3, 5.4; thesis 6.4, 10.2).
 #include <algorithm>
 #include <array>
 #include <functional>
@@ -15,7 +15,7 @@ Peer* Raft::Core::PeerOf(NodeId id) {
   return it == peers_.end() ? nullptr : &*it;
 }
 
-// The own node fits, if it has a vote.
+// Whether a majority of the voters satisfies `fits`. This node always counts if it is a voter.
 template <typename Fits>
 bool Raft::Core::MajorityOfVoters(Fits fits) const {
   size_t count = config().IsVoter(options_.id) ? 1 : 0;
@@ -35,7 +35,7 @@ void Raft::Core::Feed(Peer& peer) {
   if (peer.mode == Peer::Mode::kSnapshot) return FeedSnapshot(peer);
   for (;;) {
     const bool probing = peer.mode == Peer::Mode::kProbe;
-    // An empty probe asks one of whom nothing is known, even if there is nothing new to send.
+    // A peer whose position is unknown gets an empty probe, even if there are no new entries.
     if (peer.next > log_.last_index() && !(probing && peer.match < log_.last_index())) return;
     if (probing ? peer.probe_sent
                 : peer.in_flight.size() >= options_.in_flight_messages_max ||
@@ -43,7 +43,7 @@ void Raft::Core::Feed(Peer& peer) {
       return;
     }
     if (peer.next < log_.available_from()) return StartSnapshot(peer);
-    // Nothing heavy for one that may be dead.
+    // Send no entries to a peer that may be down.
     if (probing && peer.silent_ticks >= options_.election_ticks) return SendEntries(peer, {});
     if (peer.next < log_.cached_from()) {
       if (peer.reading) return;
@@ -77,7 +77,7 @@ void Raft::Core::On(EntriesRead& event) {
   peer->reading = false;
   if (peer->mode == Peer::Mode::kSnapshot || event.from != peer->next) return Feed(*peer);
   if (event.gone) return StartSnapshot(*peer);
-  // What was read for an earlier leadership may have been replaced since.
+  // Entries that were read in an earlier term may have been replaced since.
   std::vector<Entry> entries;
   for (Entry& entry : event.entries) {
     if (entry.index != peer->next + entries.size()) break;
@@ -154,8 +154,8 @@ void Raft::Core::CountMatches() {
   std::sort(matches.begin(), matches.begin() + count, std::greater<>());
   const Index index = matches[majority - 1];
   if (index <= commit_) return;
-  // Entries of older terms on a majority may still be replaced: only one of the own term commits,
-  // and all before it with it (paper, figure 8).
+  // An entry of an older term may still be replaced even if a majority has it. Only an entry of the
+  // current term commits by counting, and it commits all earlier entries (paper, figure 8).
   if (log_.TermAt(index) != hard_state_.term && !MutantOn(Mutant::kRaftCommitOldTermByCount)) {
     return;
   }
@@ -178,7 +178,8 @@ void Raft::Core::SettleCommitted() {
     changes_.pop_front();
   }
   if (!config().IsVoter(options_.id) && configs_.back().index <= commit_) {
-    // Removed, and that is final: the most advanced of those who stay should lead at once.
+    // This node's removal is committed: the most up-to-date remaining voter should take over at
+    // once.
     const Peer* best = nullptr;
     for (const Peer& peer : peers_) {
       if (!config().IsVoter(peer.id)) continue;
@@ -203,7 +204,7 @@ void Raft::Core::Acknowledge(Peer& peer, Index match) {
       if (peer.match >= peer.snapshot.meta.index) peer.Probe(peer.match + 1);
       break;
   }
-  // The round's heartbeat could only call committed what this peer had acknowledged by then.
+  // The commit index in the round's heartbeat was capped at this peer's match index at that time.
   if (was_behind_round && peer.match >= reads_.round_commit()) SendHeartbeat(peer);
 }
 
@@ -231,20 +232,20 @@ void Raft::Core::Handle(const Message& message, const AppendReply& body) {
     case Peer::Mode::kSnapshot:
       return;
     case Peer::Mode::kReplicate:
-      if (body.prev_index <= peer->match) return;  // An old one.
+      if (body.prev_index <= peer->match) return;  // A stale reply.
       peer->Probe(peer->match + 1);
       break;
     case Peer::Mode::kProbe: {
       if (body.prev_index != peer->next - 1) return;
-      // Whole terms are skipped (paper 5.3): everything of the follower's conflicting term, unless
-      // we know that term ourselves.
+      // Back up by whole terms (paper 5.3): skip all entries of the follower's conflicting term,
+      // unless this log has that term too.
       Index next = body.conflict_index;
       if (body.conflict_term != 0) {
         const Index last = log_.LastOfTermAtMost(body.conflict_term, body.prev_index);
         next = log_.TermAt(last) == body.conflict_term ? last + 1 : std::min(last + 1, next);
       }
       next = std::min(next, body.prev_index);
-      // It lacks what it had forced: it has lost its log. Nothing of it counts any more.
+      // The peer lacks entries that it had fsynced, so it has lost its log. Reset its match index.
       if (body.prev_index <= peer->match) peer->match = 0;
       peer->Probe(std::max(next, peer->match + 1));
       break;
@@ -260,7 +261,7 @@ void Raft::Core::Handle(const Message& message, const HeartbeatReply& body) {
   peer->silent_ticks = 0;
   peer->read_round = std::max(peer->read_round, body.read_round);
   if (body.match <= log_.last_index()) Acknowledge(*peer, body.match);
-  // What was sent before the heartbeat came not: it is lost, or was overtaken.
+  // Entries sent before the heartbeat have not arrived: they were lost or reordered.
   if (peer->mode == Peer::Mode::kReplicate && body.sent > peer->match &&
       body.received < body.sent) {
     peer->Probe(std::max(peer->match, body.received) + 1);
@@ -276,7 +277,7 @@ void Raft::Core::Handle(const Message& message, const HeartbeatReply& body) {
 // ---- Reads ------------------------------------------------------------------------------------
 
 void Raft::Core::StartReadRound() {
-  // Before an entry of its own term is committed, a leader may not know all that is.
+  // A leader's commit index may be outdated until it has committed an entry of its own term.
   if (role_ != Role::kLeader || !own_term_committed_) return;
   if (!reads_.StartRound(commit_)) return;
   BroadcastHeartbeat();

@@ -1,5 +1,5 @@
-// What a core knows of its log without touching a disk: every entry's term since the snapshot, and
-// the entries themselves as far back as memory allows.
+// The in-memory view of the log: the term of every entry since the snapshot, and the most recent
+// entries, as many as memory allows.
 #pragma once
 
 #include <cstdint>
@@ -11,24 +11,24 @@
 
 namespace assent::txlog::raft {
 
-// Not thread-safe. Index arithmetic is the caller's: what is said to be there must be there.
+// Not thread-safe. The caller must ensure that indexes are in range.
 class LogView {
  public:
-  // Empty, behind a snapshot (0, 0: behind nothing).
+  // Resets to an empty log that follows a snapshot; (0, 0) if there is no snapshot.
   void Reset(Index base_index, Term base_term);
 
-  Index base_index() const { return base_index_; }  // The newest snapshot's.
+  Index base_index() const { return base_index_; }  // The newest snapshot's index.
   Index last_index() const { return cached_from_ + cached_.size() - 1; }
   Term last_term() const { return runs_.back().term; }
   // Entries from here to last_index() are in memory.
   Index cached_from() const { return cached_from_; }
-  // Entries from here on can be had, from memory or disk, with the term of the one before.
+  // The first entry that is available from memory or disk, and whose predecessor's term is known.
   Index available_from() const;
   uint64_t cached_bytes() const { return cached_bytes_; }
 
-  // Nothing beyond the end, or for what is forgotten.
+  // nullopt beyond the end of the log, or if the term was discarded by compaction.
   std::optional<Term> TermAt(Index index) const;
-  // The first known index of the run of equal terms in which `index` lies. TermAt(index) must know.
+  // The first known index with the same term as `index`. Requires that TermAt(index) has a value.
   Index FirstOfRun(Index index) const;
   // The last index at or before `index` whose term is at most `term`; available_from() - 1 if none
   // is known to be.
@@ -39,11 +39,11 @@ class LogView {
   std::vector<Entry> Slice(Index from, uint64_t bytes_max) const;
 
   void Append(Entry entry);
-  // All that is dropped must be cached. The bytes dropped.
+  // Returns the number of bytes removed. All removed entries must be cached.
   uint64_t TruncateAfter(Index last_kept);
-  // A snapshot covers everything up to `index`. What is cached stays, for slow followers.
+  // Records that a snapshot covers the log up to `index`. Cached entries stay, for slow followers.
   void Compact(Index index);
-  // Forgets cached entries, oldest first and none behind `upto`, until at most `bytes_max` remain.
+  // Evicts cached entries, oldest first and none after `upto`, until at most `bytes_max` remain.
   void Evict(Index upto, uint64_t bytes_max);
 
   static uint64_t Cost(const Entry& entry);

@@ -1,4 +1,4 @@
-// What a leader knows of one other member, and how it feeds it.
+// The leader's replication state for one other member.
 #pragma once
 
 #include <cstdint>
@@ -10,9 +10,9 @@ namespace assent::txlog::raft {
 
 struct Peer {
   enum class Mode {
-    kProbe,      // Where the logs part is not known: one message at a time.
-    kReplicate,  // Pipelined: `next` runs ahead of what is acknowledged.
-    kSnapshot,   // What it needs is compacted away.
+    kProbe,      // The point where the logs diverge is unknown: one message at a time.
+    kReplicate,  // Pipelined: `next` runs ahead of the acknowledgements.
+    kSnapshot,   // The entries that the peer needs have been compacted.
   };
 
   struct InFlight {
@@ -20,30 +20,30 @@ struct Peer {
     uint64_t bytes = 0;
   };
 
-  // A snapshot on its way, piece by piece.
+  // A chunked snapshot transfer in progress.
   struct Snapshot {
     SnapshotMeta meta;
-    uint64_t acknowledged = 0;  // Offsets.
+    uint64_t acknowledged = 0;  // A byte offset, as is `next`.
     uint64_t next = 0;
-    std::deque<uint64_t> in_flight;  // Where each piece ends.
+    std::deque<uint64_t> in_flight;  // The end offset of each chunk.
     bool reading = false;            // A ReadSnapshotChunk is unanswered.
     bool all_sent = false;
-    uint32_t idle_ticks = 0;  // Since it last moved.
-    // Nothing moved for long: the next answer counts, even if it says less than earlier ones did.
+    uint32_t idle_ticks = 0;  // Since the last progress.
+    // The transfer has stalled: accept the next reply's offset even if it is below `acknowledged`.
     bool doubted = false;
   };
 
   NodeId id = kNobody;
   Mode mode = Mode::kProbe;
-  Index match = 0;  // The same as ours and forced there.
+  Index match = 0;  // The peer's log matches the leader's, and is fsynced, up to here.
   Index next = 1;   // To be sent next.
   bool probe_sent = false;
   std::deque<InFlight> in_flight;
   uint64_t in_flight_bytes = 0;
   bool reading = false;  // A ReadEntries is unanswered.
-  bool active = false;   // Heard since the last check of the quorum.
+  bool active = false;   // The peer has responded since the last quorum check.
   uint32_t silent_ticks = 0;
-  uint64_t read_round = 0;  // Has confirmed this round of the read index.
+  uint64_t read_round = 0;  // The latest read index round that the peer has confirmed.
   Snapshot snapshot;
 
   void Probe(Index from) {

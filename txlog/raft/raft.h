@@ -1,5 +1,5 @@
-// One member's Raft, pure: it is told what happened and answers what must be done. No thread,
-// clock, socket or file; the same options and events give the same actions.
+// The Raft state machine of one member. Pure: it takes events and returns actions. It uses no
+// thread, clock, socket or file; the same options and events give the same actions.
 #pragma once
 
 #include <cstdint>
@@ -16,12 +16,12 @@ namespace assent::txlog::raft {
 
 enum class Role { kFollower, kPreCandidate, kCandidate, kLeader };
 
-// What a leader knows of another member, for people and monitors.
+// The leader's view of another member, for operators and monitoring.
 struct PeerStatus {
   Member member;
   Index match = 0;          // Acknowledged up to here.
-  bool active = false;      // Heard within an election timeout.
-  bool installing = false;  // Is being sent a snapshot.
+  bool active = false;      // It has responded within an election timeout.
+  bool installing = false;  // It is receiving a snapshot.
 };
 
 // Not thread-safe: one thread owns it. Memory is bounded by the limits in Options, whatever the
@@ -40,17 +40,17 @@ class Raft {
   Role role() const;
   Term term() const;
   NodeId leader() const;  // kNobody: none is known.
-  // Known to be committed here; what was handed over by Apply, or came with a snapshot; the log's
-  // end, forced or not; what of it is forced.
+  // Respectively, the last index that is: known to be committed; delivered by Apply or covered by a
+  // snapshot; in the log, fsynced or not; fsynced.
   Index commit_index() const;
   Index applied_index() const;
   Index last_index() const;
   Index forced_index() const;
-  const Config& config() const;  // In force, perhaps not committed.
-  // What a snapshot at `index` must carry beside the owner's state. Nothing if it is not applied
-  // yet, or older than the newest snapshot.
+  const Config& config() const;  // The current membership, possibly uncommitted.
+  // The metadata to store with the owner's state in a snapshot at `index`. nullopt if `index` is
+  // not applied yet, or is older than the newest snapshot.
   std::optional<SnapshotMeta> SnapshotMetaAt(Index index) const;
-  // Only a leader knows any.
+  // Empty unless this node is the leader.
   std::vector<PeerStatus> Peers() const;
   // Payload bytes and kEntryOverheadBytes of each entry that is held in memory.
   uint64_t cached_bytes() const;

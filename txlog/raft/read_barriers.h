@@ -1,7 +1,7 @@
-// Read barriers of a leader (thesis 6.4): all that wait are proved by one round of heartbeats.
+// A leader's read barriers (thesis 6.4). One round of heartbeats confirms all waiting barriers.
 //
-// A barrier is answered once a majority has answered a heartbeat sent after it came, and everything
-// that was committed then has been handed to the owner.
+// A barrier is answered once a majority has answered a heartbeat sent after the barrier arrived,
+// and all entries that were committed then have been delivered to the owner.
 #pragma once
 
 #include <cstdint>
@@ -28,9 +28,9 @@ class ReadBarriers {
     ++round_;
     return true;
   }
-  // Heartbeats carry it; 0: there was none yet. Rises for ever.
+  // The latest round, which heartbeats carry; 0 before the first. Never decreases.
   uint64_t round() const { return round_; }
-  // What was committed when the latest round began.
+  // The commit index when the latest round began.
   Index round_commit() const { return round_commit_; }
   bool round_under_way() const { return !round_ids_.empty(); }
 
@@ -41,7 +41,8 @@ class ReadBarriers {
     round_ids_.clear();
   }
 
-  // Those that may be answered now that everything up to `applied` is handed over.
+  // Removes and returns the barriers that can be answered once entries up to `applied` are
+  // delivered.
   std::vector<uint64_t> TakeReady(Index applied) {
     std::vector<uint64_t> ready;
     while (!confirmed_.empty() && confirmed_.front().commit <= applied) {
@@ -53,7 +54,7 @@ class ReadBarriers {
     return ready;
   }
 
-  // Leadership is lost: all that wait, confirmed or not.
+  // Removes and returns all barriers, confirmed or not. Called when leadership is lost.
   std::vector<uint64_t> TakeAll() {
     std::vector<uint64_t> all;
     for (const Confirmed& c : confirmed_) all.insert(all.end(), c.ids.begin(), c.ids.end());
@@ -72,11 +73,11 @@ class ReadBarriers {
     std::vector<uint64_t> ids;
   };
 
-  std::vector<uint64_t> open_;  // Wait for the next round.
+  std::vector<uint64_t> open_;  // Waiting for the next round.
   std::vector<uint64_t> round_ids_;
   Index round_commit_ = 0;
   uint64_t round_ = 0;
-  std::deque<Confirmed> confirmed_;  // Wait to be applied. Their commit indexes rise.
+  std::deque<Confirmed> confirmed_;  // Waiting for Apply, in order of commit index.
   size_t confirmed_count_ = 0;
 };
 

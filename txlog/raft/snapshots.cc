@@ -1,4 +1,4 @@
-// Snapshots: this node's own, and both ends of one on its way (paper 7, thesis 5).
+// Taking, sending and receiving snapshots (paper 7, thesis 5).
 #include <algorithm>
 #include <string>
 #include <utility>
@@ -8,7 +8,7 @@
 
 namespace assent::txlog::raft {
 
-// ---- The own one ------------------------------------------------------------------------------
+// ---- Local snapshots --------------------------------------------------------------------------
 
 std::optional<SnapshotMeta> Raft::Core::MetaAt(Index index) const {
   if (index > applied_ || index < configs_.front().index) return std::nullopt;
@@ -22,7 +22,7 @@ std::optional<SnapshotMeta> Raft::Core::MetaAt(Index index) const {
 void Raft::Core::On(SnapshotSaved& event) {
   snapshot_wanted_ = false;
   if (!event.ok) {
-    // Everything is still in the log. Not asked for again at once, since the disk is likely full.
+    // The log still has all entries. Delay the next request, since the disk is probably full.
     wanted_at_bytes_ = bytes_behind_snapshot_ + options_.snapshot_after_bytes / 4;
     return;
   }
@@ -37,8 +37,8 @@ void Raft::Core::On(SnapshotSaved& event) {
   }
   log_.Compact(snapshot_.index);
   wanted_at_bytes_ = options_.snapshot_after_bytes;
-  // Entries that came meanwhile and are not in memory any more go uncounted: the next snapshot is
-  // asked for a little late.
+  // Entries that were appended meanwhile and are already evicted are not counted, so the next
+  // snapshot is requested slightly late.
   bytes_behind_snapshot_ = 0;
   for (Index i = std::max(log_.cached_from(), snapshot_.index + 1); i <= log_.last_index(); ++i) {
     bytes_behind_snapshot_ += LogView::Cost(log_.At(i));
@@ -55,7 +55,7 @@ void Raft::Core::StartSnapshot(Peer& peer) {
   FeedSnapshot(peer);
 }
 
-// Goes on from `offset`: what was sent behind it seems lost.
+// Resumes the transfer at `offset`; the chunks sent after it are presumed lost.
 void Raft::Core::RewindSnapshot(Peer& peer, uint64_t offset) {
   Peer::Snapshot& snapshot = peer.snapshot;
   snapshot.acknowledged = snapshot.next = offset;
@@ -116,10 +116,10 @@ void Raft::Core::Handle(const Message& message, const InstallSnapshotReply& body
     while (!snapshot.in_flight.empty() && snapshot.in_flight.front() <= body.next_offset) {
       snapshot.in_flight.pop_front();
     }
-    // A piece of an earlier attempt was the one that it had waited for.
+    // The peer is ahead because it has received a chunk of an earlier attempt.
     if (snapshot.next < body.next_offset) RewindSnapshot(*peer, body.next_offset);
   } else if (body.next_offset < snapshot.acknowledged && snapshot.doubted) {
-    // It has begun anew: it was restarted, or had no room for the whole.
+    // The peer has started over: it restarted, or had no space for the whole snapshot.
     RewindSnapshot(*peer, body.next_offset);
   }
   FeedSnapshot(*peer);
@@ -132,7 +132,7 @@ void Raft::Core::Handle(const Message& message, const InstallSnapshot& body) {
   if (broken_) return;
   const Index index = body.meta.index;
   if (index <= commit_) {
-    // Everything in it is here, and the same.
+    // All entries that the snapshot covers are already committed here, so they match.
     received_ = std::max(received_, index);
     return SendTo(message.from, InstallSnapshotReply{.index = index, .installed = true}, index);
   }
@@ -152,15 +152,17 @@ void Raft::Core::On(SnapshotStaged& event) {
   if (!receiving_ || !receiving_->complete || receiving_->meta.index != event.index) return;
   SnapshotMeta meta = std::move(receiving_->meta);
   receiving_.reset();
-  // Without room the leader, asking again, hears that nothing is here, and begins anew.
+  // If staging failed, the leader's next retry is answered with offset 0, and the transfer
+  // restarts.
   if (!event.ok || meta.index <= commit_) return;
   Config before = config();
-  // Entries behind it stay if the log runs through it; otherwise they are of another history.
+  // Later entries are kept if the log contains the snapshot's last entry. Otherwise they belong to
+  // a divergent history.
   const bool keep_tail =
       log_.TermAt(meta.index) == meta.term ||
       (MutantOn(Mutant::kRaftTailKeptUnderSnapshot) && log_.last_index() > meta.index);
   if (keep_tail) {
-    // Handed over or not, it is the owner's with the snapshot.
+    // The snapshot gives the owner all entries up to its index, so only the tail is unapplied.
     uint64_t unapplied = 0;
     for (Index i = meta.index + 1; i <= log_.last_index(); ++i) {
       unapplied += LogView::Cost(log_.At(i));
@@ -176,8 +178,8 @@ void Raft::Core::On(SnapshotStaged& event) {
     unapplied_bytes_ = bytes_behind_snapshot_ = 0;
     configs_ = {{meta.index, meta.config}};
     log_.Reset(meta.index, meta.term);
-    // Of what stands on the disk nothing agrees with the snapshot but what was committed: until the
-    // install is forced, no more than that may be acknowledged.
+    // Only the committed entries on disk are known to agree with the snapshot. No others may be
+    // acknowledged until the install is fsynced.
     forced_ = std::min(forced_, commit_);
     for (Write& write : writes_) write.last = 0;
   }
@@ -188,7 +190,7 @@ void Raft::Core::On(SnapshotStaged& event) {
   applying_.clear();
   applying_bytes_ = 0;
   received_ = std::max(received_, meta.index);
-  // No log stands on the disk whose term the hard state there does not know.
+  // No snapshot on disk may have a higher term than the hard state on disk.
   if (hard_state_ != hard_forced_ && hard_write_ == 0) SaveHard();
   const uint64_t number = next_write_++;
   writes_.push_back({.number = number, .install = true, .last = meta.index});

@@ -1,8 +1,8 @@
-// The words of the Raft core: entries, members, what must survive a crash. Values; may be copied
-// between threads.
+// The types of the Raft core: entries, members and persistent state. They are values, and may be
+// copied between threads.
 //
-// The core (raft.h) is written after Ongaro's thesis (2014) and the Raft paper;
-// docs/internals/raft.md says section by section what is done and where it differs.
+// The core (raft.h) follows Ongaro's thesis (2014) and the Raft paper. docs/internals/raft.md
+// describes, section by section, what it implements and where it differs.
 #pragma once
 
 #include <cstdint>
@@ -16,17 +16,17 @@
 
 namespace assent::txlog::raft {
 
-// Of a member. From 1; 0 means nobody. Never used again for another disk.
+// A member's id, from 1; 0 means no node. An id is never reused for another disk.
 using NodeId = uint64_t;
 inline constexpr NodeId kNobody = 0;
 
-// Bytes that are never changed, shared by the log, the disk's queue and each peer's connection.
+// Immutable bytes, shared by the log, the disk queue and each peer's connection.
 using Payload = std::shared_ptr<const std::string>;
 
 enum class EntryType : uint8_t {
   kNoop = 1,    // Begins a term; without payload.
   kRecord = 2,  // The owner's bytes.
-  kConfig = 3,  // An encoded Config, in force from the moment it is in the log.
+  kConfig = 3,  // An encoded Config, effective as soon as it is in the log.
 };
 
 struct Entry {
@@ -41,8 +41,8 @@ struct Entry {
 
 struct Member {
   NodeId id = kNobody;
-  bool voter = true;    // False: a learner, which is sent everything and counts for nothing.
-  std::string address;  // The core only carries it. At most kAddressBytesMax.
+  bool voter = true;    // False: a learner, which receives entries but is in no quorum.
+  std::string address;  // Opaque to the core. At most kAddressBytesMax.
 
   bool operator==(const Member&) const = default;
 };
@@ -50,14 +50,14 @@ struct Member {
 inline constexpr size_t kMembersMax = 32;
 inline constexpr size_t kAddressBytesMax = 255;
 
-// Who belongs to the group.
+// The membership of the group.
 struct Config {
-  std::vector<Member> members;  // By id, rising.
+  std::vector<Member> members;  // In ascending order of id.
 
   const Member* Find(NodeId id) const;
   bool IsVoter(NodeId id) const;
   size_t voters() const;
-  // Votes that make a majority; of no voters at all, none ever do.
+  // The size of a majority. Without voters it can't be reached.
   size_t majority() const { return voters() / 2 + 1; }
 
   bool operator==(const Config&) const = default;
@@ -65,10 +65,10 @@ struct Config {
 
 // The bytes of a kConfig entry and of a snapshot's membership.
 std::string EncodeConfig(const Config& config);
-// DATA_LOSS: not what EncodeConfig makes.
+// DATA_LOSS: `bytes` is not a valid encoding.
 Result<Config> DecodeConfig(std::string_view bytes);
 
-// Durable before any message that follows from it: Raft's currentTerm and votedFor.
+// Raft's currentTerm and votedFor. Must be durable before any message that depends on it is sent.
 struct HardState {
   Term term = 0;
   NodeId vote = kNobody;
@@ -76,11 +76,11 @@ struct HardState {
   bool operator==(const HardState&) const = default;
 };
 
-// What a snapshot stands for; its state is the owner's bytes.
+// Describes a snapshot. The state itself is opaque data of the owner.
 struct SnapshotMeta {
-  Index index = 0;  // 0: the beginning of time, with the group's first members.
+  Index index = 0;  // 0: the empty log, with the group's initial members.
   Term term = 0;
-  Config config;  // In force at `index`.
+  Config config;  // The membership at `index`.
 
   bool operator==(const SnapshotMeta&) const = default;
 };

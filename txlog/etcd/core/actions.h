@@ -1,5 +1,5 @@
-// What the shell must do next, in this order. Requests are numbered, and each is answered once, in
-// bounded time; they may be sent beside each other.
+// The actions that the shell must perform, in order. Requests are numbered and may be sent
+// concurrently. Each must be answered exactly once, in bounded time.
 #pragma once
 
 #include <chrono>
@@ -16,7 +16,7 @@ namespace assent::txlog::etcd {
 struct SendTxn {
   uint64_t request = 0;
   Txn txn;
-  bool is_batch = false;  // Of what was proposed.
+  bool is_batch = false;  // It writes a batch of proposed records.
 };
 struct GrantLease {
   uint64_t request = 0;
@@ -26,27 +26,27 @@ struct KeepLease {
   uint64_t request = 0;
   LeaseId lease = 0;
 };
-// Ends the lease, and with it the keys that are tied to it.
+// Revokes the lease, which deletes the keys attached to it.
 struct RevokeLease {
   uint64_t request = 0;
   LeaseId lease = 0;
 };
-// In place of the watch before, if there is one.
+// Replaces the previous watch, if any.
 struct StartWatch {
   uint64_t watch = 0;
   std::string key;
   std::string end;
-  Revision from = 0;  // The first that is of interest.
+  Revision from = 0;  // The first revision to report.
 };
 struct StopWatch {};
 
-// Everything before is replaced by this state.
+// Replaces all applied state with this snapshot.
 struct Restore {
   Index index = 0;
   Term term = 0;
   std::string state;
 };
-// In log order without gap, behind everything handed over before.
+// Entries in log order, which follow the previously applied ones without a gap.
 struct Apply {
   std::vector<Applied> entries;
 };
@@ -54,12 +54,12 @@ struct ProposalFates {
   Fate fate = Fate::kRefused;
   std::vector<uint64_t> ids;
 };
-// This process has won `term`, or `leads` in none.
+// This process has won `term` or, if `leads` is false, is not the leader.
 struct LeadershipChanged {
   Term term = 0;
   bool leads = false;
 };
-// Who leads, this process included. owner 0: nobody is known.
+// The current leader, which may be this process. `owner` is 0 if no leader is known.
 struct LeaderKnown {
   Term term = 0;
   uint64_t owner = 0;
@@ -72,24 +72,24 @@ struct ReadsRefused {
   std::vector<uint64_t> ids;
 };
 struct SnapshotWanted {};
-// moved: this process led, and no longer does.
+// `moved`: this process was the leader, and has stepped down.
 struct Resigned {
   uint64_t id = 0;
   bool moved = false;
 };
-// A snapshot is in force: everything up to `index` was dropped.
+// A snapshot has become current, and replaces the entries up to `index`.
 struct SnapshotTaken {
   Index index = 0;
 };
-// What keeps this process from its work, for people. Empty: nothing any more.
+// A health problem of this process, described for operators. Empty: the problem has cleared.
 struct Trouble {
   std::string what;
-  std::string alarm;  // Of etcd, if one is behind it.
+  std::string alarm;  // The etcd alarm that causes it, if any.
 
   bool operator==(const Trouble&) const = default;
 };
-// What is in etcd is not what this program writes there, or not for it: going on would risk data.
-// End the process; `why` is for the operator.
+// The data in etcd is invalid or belongs to another group, so continuing would risk data loss.
+// Terminate the process; `why` is for the operator.
 struct Halt {
   std::string why;
 };

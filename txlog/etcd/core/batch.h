@@ -1,10 +1,10 @@
-// The value of a key of the log: entries of one term that became durable together.
+// The value of a log key: entries of one term that became durable together.
 //
-//   u8 version = 1 | u64 term | u64 index of the first | u32 count
+//   u8 version = 1 | u64 term | u64 index of the first entry | u32 count
 //   count times: u32 length | bytes
-//   u32 CRC-32C of all before
+//   u32 CRC-32C of all preceding bytes
 //
-// Numbers are little-endian. An entry without bytes is the log's own: it begins a term.
+// Numbers are little-endian. An empty entry is the no-op that begins a term.
 #pragma once
 
 #include <optional>
@@ -16,7 +16,7 @@
 
 namespace assent::txlog::etcd {
 
-// What a batch costs beside its records, and a record beside its bytes.
+// The encoding overhead of a batch, and of each record.
 inline constexpr size_t kBatchBytes = 1 + 8 + 8 + 4 + 4;
 inline constexpr size_t kRecordBytes = 4;
 
@@ -31,7 +31,7 @@ struct Batch {
 };
 
 std::string Encode(const Batch& batch);
-// Nothing: not what Encode makes.
+// nullopt if `bytes` is not a valid encoding.
 std::optional<Batch> DecodeBatch(std::string_view bytes);
 
 }  // namespace assent::txlog::etcd

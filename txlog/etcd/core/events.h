@@ -1,4 +1,4 @@
-// What can happen to the core. The shell gives these in the order in which they happened.
+// The core's input events. The shell delivers them in the order in which they occurred.
 #pragma once
 
 #include <chrono>
@@ -12,12 +12,12 @@
 
 namespace assent::txlog::etcd {
 
-// An id is the shell's: opaque, and answered exactly once.
+// The shell assigns the ids. They are opaque, and each is answered exactly once.
 struct Proposal {
   uint64_t id = 0;
   std::string record;  // 1 to kRecordBytesMax bytes.
 };
-// All meant for `term`. Answered by ProposalFates.
+// Proposals that are valid only in `term`. Answered by ProposalFates.
 struct Propose {
   Term term = 0;
   std::vector<Proposal> proposals;
@@ -26,20 +26,21 @@ struct Propose {
 struct ReadBarrier {
   uint64_t id = 0;
 };
-// As DecisionLog::SaveSnapshot; only a leader takes it.
+// As DecisionLog::SaveSnapshot; ignored unless this process is the leader.
 struct SaveSnapshot {
   Index index = 0;
   std::string state;
 };
-// Give the lead away, to whoever is first. Answered by Resigned.
+// Gives up leadership; the first process to campaign succeeds this one. Answered by Resigned.
 struct Resign {
   uint64_t id = 0;
 };
-// What waits for a batch may go: nothing more is known to come just now. After every other event,
-// or every few. A batch that was answered makes its owner propose more, which should go along with
-// what waited meanwhile: two halves that take turns would go at half the rate.
+// No more proposals are expected right now, so the pending ones may be sent as a batch. Deliver it
+// after each other event, or after every few. A completed batch makes the owner propose more
+// records, which should join those already pending: two alternating half batches would halve the
+// throughput.
 struct Flush {};
-// As Flush; and some time has passed: a small part of Options::retry_min is enough.
+// As Flush, and time has passed. An interval of a small fraction of Options::retry_min suffices.
 struct Tick {};
 
 // Answers SendTxn, once.
@@ -50,24 +51,24 @@ struct TxnAnswered {
 // Answers GrantLease, KeepLease and RevokeLease, once.
 struct LeaseAnswered {
   enum class What {
-    kHeld,      // From when it was asked for, for `ttl` at least.
-    kGone,      // There is no such lease any more, nor a key that was tied to it.
+    kHeld,      // Valid for at least `ttl` from the time of the request.
+    kGone,      // The lease and the keys attached to it no longer exist.
     kNotGiven,  // No answer, or an error.
   };
   uint64_t request = 0;
   What what = What::kNotGiven;
   LeaseId lease = 0;
   std::chrono::milliseconds ttl{0};
-  Revision revision = 0;  // If it was revoked: of the store, behind that step.
-  std::string message;    // If not given.
-  std::string alarm;      // Of etcd, if one is why.
+  Revision revision = 0;  // If revoked: the store's revision after the revocation.
+  std::string message;    // For kNotGiven.
+  std::string alarm;      // The etcd alarm that caused the failure, if any.
 };
-// Of the watch of that number, in etcd's order; a step's changes are never torn apart.
+// Changes from the given watch, in etcd's order. The changes of one revision are never split.
 struct Watched {
   uint64_t watch = 0;
   std::vector<Change> changes;
 };
-// It will bring nothing more: cancelled, disconnected, or too far behind.
+// The watch delivers no more changes: it was cancelled, disconnected, or fell too far behind.
 struct WatchEnded {
   uint64_t watch = 0;
   std::string message;

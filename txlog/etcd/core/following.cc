@@ -1,4 +1,4 @@
-// Applying what others write, and taking the lead when nobody has it.
+// The following phase: applies the leader's writes, and campaigns when there is no leader.
 #include <algorithm>
 
 #include "base/mutant.h"
@@ -8,8 +8,8 @@
 namespace assent::txlog::etcd {
 namespace {
 
-// So often a campaign may be told that the log ends elsewhere, before it is read again: a watch
-// that brings nothing does not say so.
+// The log is reloaded after this many campaigns have failed on an outdated view of it, because a
+// stalled watch reports no error.
 constexpr int kCampaignsBehindMax = 5;
 
 }  // namespace
@@ -21,7 +21,7 @@ void Member::On(Watched& event) {
   for (const Change& change : event.changes) {
     revision_ = std::max(revision_, change.now.mod_revision);
     if (IsOurVictory(change)) {
-      // Whoever hears of it must hear of the lead before the first entry of its term.
+      // The owner must learn of its leadership before it receives the first entry of the term.
       if (!entries.empty()) Do(Apply{std::move(entries)});
       return StartReign(change.now.create_revision);
     }
@@ -38,8 +38,8 @@ void Member::On(WatchEnded& event) {
   StartLoad(true);
 }
 
-// The news of it may come before the answer. Everything before it is applied then, and nothing can
-// have come in between.
+// The watch may report a successful campaign before its response arrives. All earlier entries are
+// applied by then, and no other write can have come in between.
 bool Member::IsOurVictory(const Change& change) const {
   if (campaign_ == 0 || change.deleted || change.now.key != layout_.leader()) return false;
   const std::optional<LeaderValue> value = ParseLeader(change.now.value);
@@ -47,7 +47,7 @@ bool Member::IsOurVictory(const Change& change) const {
          applied_.slot == campaign_slot_;
 }
 
-// False: something is missing before it, or it can't be read; a new look shall tell.
+// Returns false if an earlier change is missing or this one can't be parsed. The caller reloads.
 bool Member::TakeChange(const Change& change, std::vector<Applied>* entries) {
   const KeyValue& now = change.now;
   if (now.key == layout_.identity()) {
@@ -56,7 +56,7 @@ bool Member::TakeChange(const Change& change, std::vector<Applied>* entries) {
     return true;
   }
   if (now.key == layout_.leader()) {
-    // What a campaign was told may be newer.
+    // The response to a campaign may have reported a newer state.
     if (now.mod_revision <= leader_known_at_) return true;
     leader_known_at_ = now.mod_revision;
     if (change.deleted) {
@@ -69,7 +69,7 @@ bool Member::TakeChange(const Change& change, std::vector<Applied>* entries) {
     return true;
   }
   if (change.deleted) return true;                // Batches that a snapshot covers.
-  if (now.key == layout_.lineage()) return true;  // Of interest at a start.
+  if (now.key == layout_.lineage()) return true;  // Needed only at startup.
   if (now.key == layout_.term()) {
     const std::optional<Term> term = ParseTerm(now.value);
     if (!term) return false;
@@ -79,7 +79,7 @@ bool Member::TakeChange(const Change& change, std::vector<Applied>* entries) {
   }
   if (now.key == layout_.snapshot()) {
     const std::optional<SnapshotValue> value = ParseSnapshot(now.value);
-    // Its batch is applied here, since it was written before.
+    // The snapshot's last batch was written earlier, so it must already be applied here.
     if (!value || value->slot > applied_.slot) return false;
     NoteSnapshot(*value, now.mod_revision);
     return true;
@@ -89,8 +89,8 @@ bool Member::TakeChange(const Change& change, std::vector<Applied>* entries) {
   return *slot <= applied_.slot || Take(*slot, now.value, entries);
 }
 
-// A reign of this process that it does not lead, for an answer that never came or a lease that ran
-// out by our clock. Nobody else can take the key before it goes.
+// Deletes a leader key that names this process although it is not leading, because a response was
+// lost or the lease expired by the local clock. No other process can lead while the key exists.
 void Member::RemoveOwnKey() {
   if (!leader_ || leader_->value.owner != options_.owner) return;
   if (campaign_ != 0 || removal_ != 0) return;
@@ -98,12 +98,13 @@ void Member::RemoveOwnKey() {
   removal_ = Send({Kind::kRemoveOwnKey},
                   {.compares = {{.key = layout_.leader(), .revision = leader_->reign}},
                    .then = {Delete{layout_.leader()}}});
-  // The watch tells when it is gone; until then not at every step.
+  // The watch reports the deletion. Until then, back off instead of resending at every step.
   Failed(campaign_retry_);
 }
 
-// One step takes the leader key, raises the term and writes the term's first entry behind the end
-// of the log, and only if that is where ours ends: whoever leads has applied everything.
+// One transaction creates the leader key, increments the term and appends the term's first entry.
+// It succeeds only if etcd's log ends at the last applied slot, so a leader has applied all
+// entries.
 void Member::Campaign() {
   if (leader_ || campaign_ != 0 || !LeaseHolds() || now_ < hold_off_until_) return;
   if (!Due(campaign_retry_)) return;
@@ -146,7 +147,7 @@ void Member::CampaignAnswered(Outcome& outcome) {
     return;
   }
   Failed(campaign_retry_);
-  // If it was taken all the same, the watch says so, and RemoveOwnKey gives it up.
+  // If the key was created nevertheless, the watch reports it, and RemoveOwnKey deletes it.
   Tell(TroubleWith("cannot acquire leadership in etcd", outcome));
 }
 

@@ -1,8 +1,8 @@
-// etcd's key-value store as the core sees it: what one request may compare, do and read.
+// The core's model of etcd's key-value store: the comparisons, writes and reads of one request.
 //
-// A Txn is one atomic step of etcd. One without Put and Delete is a linearizable read, which before
-// etcd 3.4.42, 3.5.28 and 3.6.9 may miss what was written before it (its pull requests 21378 and
-// 21417); ReadThroughLog does not.
+// etcd executes a Txn atomically. One without Put and Delete is a linearizable read, which may miss
+// earlier writes before etcd 3.4.42, 3.5.28 and 3.6.9 (etcd pull requests 21378 and 21417).
+// ReadThroughLog is not affected.
 #pragma once
 
 #include <cstdint>
@@ -12,7 +12,7 @@
 
 namespace assent::txlog::etcd {
 
-// etcd's clock: rises with every step that changed anything.
+// etcd's logical clock: increases with every transaction that changes a key.
 using Revision = int64_t;
 // 0: none.
 using LeaseId = int64_t;
@@ -26,7 +26,7 @@ struct KeyValue {
   bool operator==(const KeyValue&) const = default;
 };
 
-// A key that is not there has both revisions 0.
+// Both revisions of a missing key are 0.
 struct Compare {
   enum class What { kCreateRevision, kModRevision };
   enum class Is { kEqual, kGreater };
@@ -39,64 +39,65 @@ struct Compare {
 struct Put {
   std::string key;
   std::string value;
-  LeaseId lease = 0;  // The key goes when the lease does.
+  LeaseId lease = 0;  // The key is deleted when the lease ends.
 };
-// Keys from `key` up to but without `end`; only `key` if that is empty.
+// Deletes the keys in [key, end), or only `key` if `end` is empty.
 struct Delete {
   std::string key;
   std::string end;
 };
-// The same keys, rising; at most `limit`, all if that is 0.
+// Reads keys, selected as in Delete, in ascending order. At most `limit`; 0 means no limit.
 struct Range {
   std::string key;
   std::string end;
   int64_t limit = 0;
-  Revision revision = 0;  // As of then; 0: now.
+  Revision revision = 0;  // The revision to read at; 0: the current one.
   bool keys_only = false;
 };
 using Operation = std::variant<Put, Delete, Range>;
 
-// If all `compares` hold, `then` is done, otherwise `otherwise`. No key is touched twice.
+// Executes `then` if all `compares` hold, else `otherwise`. No key is touched twice.
 struct Txn {
   std::vector<Compare> compares;
   std::vector<Operation> then;
   std::vector<Operation> otherwise;
 };
 
-// A read that etcd answers from its log, as it does a write, with all that keeps it from writing:
-// `write` makes it one, and is never done.
+// A read that passes through etcd's Raft log like a write, and fails when that write would. `write`
+// is never executed; it only makes etcd treat the transaction as a write.
 Txn ReadThroughLog(std::vector<Operation> reads, Operation write);
 
-// What became of a Txn.
+// etcd has executed the Txn.
 struct Done {
   bool succeeded = false;                     // The compares held.
-  Revision revision = 0;                      // Of the store, behind this step.
-  std::vector<std::vector<KeyValue>> ranges;  // One for each Range of the branch that was done.
-  uint64_t member = 0;                        // Of etcd, that answered.
-  uint64_t cluster = 0;                       // Its etcd,
-  uint64_t raft_term = 0;                     // and the term of etcd's Raft there.
+  Revision revision = 0;                      // The store's revision after the Txn.
+  std::vector<std::vector<KeyValue>> ranges;  // One for each Range of the executed branch.
+  uint64_t member = 0;                        // The id of the etcd member that answered.
+  uint64_t cluster = 0;                       // That member's cluster id.
+  uint64_t raft_term = 0;                     // That member's Raft term.
 };
-// etcd has done nothing of it, and never will; but see kNoSpace.
+// etcd has not executed the Txn, and never will; but see kNoSpace.
 struct NotDone {
   enum class Why {
-    kBusy,     // Or it was never sent: try again in a moment.
-    kNoSpace,  // The alarm NOSPACE is raised, or the quota used up. With the requests that cross it
-               // etcd says so and has done them all the same (quotaApplierV3; etcd issue 16659).
-    kCorrupt,  // The alarm CORRUPT is raised: nothing is written until it is disarmed.
-    kTooLarge,    // For etcd's max-request-bytes.
-    kNotAllowed,  // To this user, or to nobody in particular.
-    kRefused,     // Anything else, such as a revision that is compacted.
+    kBusy,  // etcd is busy, or the request was never sent: retry shortly.
+    // The NOSPACE alarm is raised, or the quota is exhausted. Requests that cross the quota get
+    // this error although etcd has executed them (quotaApplierV3; etcd issue 16659).
+    kNoSpace,
+    kCorrupt,     // The CORRUPT alarm is raised: writes fail until it is disarmed.
+    kTooLarge,    // The request exceeds etcd's max-request-bytes.
+    kNotAllowed,  // Permission is denied to this user, or to anonymous clients.
+    kRefused,     // Any other error, such as a compacted revision.
   };
   Why why = Why::kBusy;
   std::string message;
 };
-// It may be done, or not, or done later: only what is read afterwards can tell.
+// The Txn may have been executed, or may be executed later. Only a later read shows the result.
 struct NoAnswer {
   std::string message;
 };
 using Outcome = std::variant<Done, NotDone, NoAnswer>;
 
-// As etcd names its alarms.
+// The names of etcd's alarms.
 inline constexpr char kNoSpaceAlarm[] = "NOSPACE";
 inline constexpr char kCorruptAlarm[] = "CORRUPT";
 

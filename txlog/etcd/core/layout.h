@@ -1,15 +1,16 @@
-// Where a group keeps what in etcd, and how the small values read. All below one prefix:
+// A group's keys in etcd, and the encoding of the small values. All keys share one prefix:
 //
-//   PREFIX/group/identity        cluster UUID and name; made by the bootstrap, never changed
-//   PREFIX/group/term            the highest term ever
-//   PREFIX/group/leader          who leads; tied to its lease
-//   PREFIX/group/snapshot        which snapshot is in force
-//   PREFIX/group/log/SLOT        a batch of entries; slots rise by 1
-//   PREFIX/snapshots/NAME/CHUNK  pieces of a snapshot; apart, since nobody watches them
-//   PREFIX/processes/ID          a process that is there; tied to its lease, and for people alone
+//   PREFIX/group/identity        cluster UUID and name; written at bootstrap, never changed
+//   PREFIX/group/term            the highest term so far
+//   PREFIX/group/leader          the current leader; attached to its lease
+//   PREFIX/group/snapshot        the descriptor of the current snapshot
+//   PREFIX/group/etcd            the etcd cluster's id and Raft position; see Lineage
+//   PREFIX/group/log/SLOT        a batch of entries; slots are consecutive
+//   PREFIX/snapshots/NAME/CHUNK  snapshot chunks; kept outside the watched range
+//   PREFIX/processes/ID          a running process; attached to its lease, informational only
 //
-// Numbers in keys are 16 digits of base 16, so that their order is that of the numbers. Small
-// values are words, for people with etcdctl.
+// Numbers in keys have 16 hexadecimal digits, so that keys sort numerically. Small values are text,
+// so that operators can read them with etcdctl.
 #pragma once
 
 #include <cstdint>
@@ -21,7 +22,7 @@
 
 namespace assent::txlog::etcd {
 
-// Of a batch, from 1.
+// The position of a batch in the log, from 1.
 using Slot = uint64_t;
 
 class Layout {
@@ -37,16 +38,16 @@ class Layout {
   std::string Log(Slot slot) const;
   const std::string& log_end() const { return log_end_; }
   std::string Chunk(std::string_view name, uint64_t number) const;
-  // All that followers watch: its first key and the key behind its last.
+  // Followers watch the keys in [group_begin, group_end).
   const std::string& group_begin() const { return group_begin_; }
   const std::string& group_end() const { return group_end_; }
   const std::string& snapshots_begin() const { return snapshots_begin_; }
-  // Of core/presence.h.
+  // The keys of core/presence.h.
   std::string Presence(uint64_t id) const;
   const std::string& presence_begin() const { return presence_begin_; }
   const std::string& presence_end() const { return presence_end_; }
 
-  // Nothing if `key` is no key of the log.
+  // nullopt if `key` is not a log key.
   std::optional<Slot> SlotOf(std::string_view key) const;
 
  private:
@@ -54,7 +55,7 @@ class Layout {
   std::string identity_, term_, leader_, snapshot_, lineage_, log_, log_end_;
 };
 
-// The group's name, which no process of another one may take for its own.
+// Identifies the group, so that a process of another group does not mistake it for its own.
 struct Identity {
   std::string cluster_uuid;
   std::string cluster;
@@ -64,18 +65,18 @@ struct Identity {
 
 struct LeaderValue {
   Term term = 0;
-  uint64_t owner = 0;   // Drawn by each process at its start.
-  std::string address;  // Where clients and agents find it.
+  uint64_t owner = 0;   // Chosen randomly by each process at startup.
+  std::string address;  // The leader's address for clients and agents.
 
   bool operator==(const LeaderValue&) const = default;
 };
 
-// A snapshot in force. It covers entries up to and including `index`.
+// Describes the current snapshot, which covers entries up to and including `index`.
 struct SnapshotValue {
   std::string name;
   Index index = 0;
-  Term term = 0;  // Of the entry `index`.
-  Slot slot = 0;  // The batch with the entry `index`. That one is kept, what is before may go.
+  Term term = 0;  // The term of entry `index`.
+  Slot slot = 0;  // The batch of entry `index`. It is kept; earlier ones may be deleted.
   uint64_t chunks = 0;
   uint64_t bytes = 0;
   uint32_t crc = 0;  // CRC-32C of the state.
@@ -83,9 +84,9 @@ struct SnapshotValue {
   bool operator==(const SnapshotValue&) const = default;
 };
 
-// Which etcd it is, and how far it had come when somebody looked, as etcd's Status says. One that
-// was restored from a snapshot of its own, and has forgotten what came behind it, begins anew with
-// the first terms and entries of its Raft; in its keys and their revisions nothing tells of it.
+// An etcd cluster's id and Raft position at some time, from etcd's Status call. A cluster that was
+// restored from an etcd snapshot has lost the later writes. Its keys and revisions do not reveal
+// that, but its Raft term and index restart from the beginning.
 struct Lineage {
   uint64_t cluster_id = 0;
   uint64_t raft_term = 0;
@@ -93,11 +94,11 @@ struct Lineage {
 
   bool operator==(const Lineage&) const = default;
 };
-// Can `now` be what was `before`? Both as members said that had just answered a linearizable read:
-// those are never behind what any said earlier.
+// Whether `now` can be a later state of `before`. Both must come from members that had just
+// answered a linearizable read: such a member is never behind any member's earlier report.
 bool Continues(const Lineage& before, const Lineage& now);
 
-// A process that is there.
+// A running process.
 struct PresenceValue {
   uint64_t id = 0;
   std::string address;
@@ -111,7 +112,7 @@ std::string Text(const SnapshotValue& value);
 std::string Text(const PresenceValue& value);
 std::string Text(const Lineage& value);
 std::string TermText(Term term);
-// Nothing: not what Text makes.
+// These return nullopt if `text` is not a valid encoding.
 std::optional<Identity> ParseIdentity(std::string_view text);
 std::optional<LeaderValue> ParseLeader(std::string_view text);
 std::optional<SnapshotValue> ParseSnapshot(std::string_view text);
@@ -119,7 +120,7 @@ std::optional<PresenceValue> ParsePresence(std::string_view text);
 std::optional<Lineage> ParseLineage(std::string_view text);
 std::optional<Term> ParseTerm(std::string_view text);
 
-// Of the snapshot that a leader of `term` makes at `index`; no two are the same.
+// The unique name of the snapshot that the leader of `term` takes at `index`.
 std::string SnapshotName(Term term, Index index);
 
 }  // namespace assent::txlog::etcd

@@ -1,4 +1,4 @@
-// A reign: batches, their fates, reads, and the end.
+// The leading phase: batches, proposal results, read barriers, and stepping down.
 #include <algorithm>
 #include <iterator>
 
@@ -10,16 +10,18 @@
 namespace assent::txlog::etcd {
 namespace {
 
-// So many batches in order, and one more may be in flight.
+// The in-flight limit grows by one after this many batches have been written in order.
 constexpr uint64_t kInOrderForMore = 256;
-// So often etcd may answer that a batch is gone which was there. Once would prove it.
+// The leader steps down after this many responses show that a written batch is missing. One
+// response would already prove it.
 constexpr int kTimesUnfoundedMax = 3;
-// A leader gives up when etcd has taken nothing for so many leases, though it keeps the lease.
+// A leader steps down when etcd has accepted no write for this many lease periods, even if the
+// lease is still being renewed.
 constexpr int kLeasesWithoutAWrite = 2;
 
 }  // namespace
 
-// ---- Beginning and end --------------------------------------------------------------------------
+// ---- Start and end of leadership ----------------------------------------------------------------
 
 void Member::StartReign(Revision reign) {
   ASSENT_CHECK(phase_ == Phase::kFollowing);
@@ -46,11 +48,11 @@ void Member::StartReign(Revision reign) {
   batch_retry_ = proof_retry_ = {};
   prove_at_ = now_ + options_.lease / 3;
   snapshot_wanted_ = false;
-  // What the leader before may have left behind.
+  // Delete any obsolete snapshots and batches that the previous leader has left.
   saving_ = Saving{.step = snapshot_.index == 0 ? Saving::Step::kNone : Saving::Step::kSweep};
 }
 
-// Nothing more is sent. Of what was sent and may be there, the applied stream will tell.
+// Stops sending. Batches that may have been written are in doubt; the applied stream resolves them.
 void Member::StepDown(Trouble why) {
   std::vector<uint64_t> refused, in_doubt;
   for (const Sent& sent : window_) {
@@ -74,7 +76,7 @@ void Member::StepDown(Trouble why) {
   if (!reads.empty()) Do(ReadsRefused{std::move(reads)});
 
   saving_ = {};
-  // Until etcd has been asked, nobody is known to lead: least of all we.
+  // The leader is unknown until etcd has been read again, but it is not this process.
   leader_.reset();
   announced_ = false;
   Do(LeaderKnown{term_, 0, {}});
@@ -86,7 +88,8 @@ void Member::StepDown(Trouble why) {
   }
   resignation_ = 0;
   if (settling_ != 0) {
-    // Revoked, or left to end by itself: while it is kept, its key keeps others from the lead.
+    // The lease was revoked, or is left to expire. Renewing it would keep the leader key, and
+    // prevent other processes from leading.
     lease_ = 0;
     lease_until_ = {};
     lease_retry_ = {};
@@ -97,19 +100,20 @@ void Member::StepDown(Trouble why) {
 }
 
 void Member::ReignIsOver() {
-  if (settling_ != 0) return;  // Perhaps by that; its answer tells more.
+  if (settling_ != 0) return;  // Settle may be the cause; its response has more information.
   StepDown({"another process became the leader, or the lease expired", {}});
 }
 
-// Steps down because etcd takes nothing, once it is known what became of what was sent. The lease
-// goes and takes the leader key along: of the reign nothing can be written any more, however late a
-// request arrives. What the log held at that moment is there, and the rest never will be. Every
-// etcd without space does both steps; some do no transaction then.
+// Steps down because etcd accepts no writes, after determining the results of the sent batches.
+// Revoking the lease deletes the leader key, so no write of this term can succeed afterwards,
+// however late it arrives. The batches in the log at that revision are durable, and the others will
+// never be written. When out of space, every etcd version still serves the revocation and the read,
+// whereas some reject all transactions.
 void Member::Settle(Trouble why) {
   if (settling_ != 0) return;
   settling_why_ = std::move(why);
   if (MutantOn(Mutant::kEtcdSettlesInReign)) return ReadReign(0);
-  lease_request_ = 0;  // What is still said of the lease counts no more.
+  lease_request_ = 0;  // Ignore the response to an outstanding renewal.
   settling_ = next_request_++;
   Do(RevokeLease{settling_, lease_});
 }
@@ -117,7 +121,7 @@ void Member::Settle(Trouble why) {
 void Member::LeaseRevoked(const LeaseAnswered& event) {
   const bool open = std::any_of(window_.begin(), window_.end(),
                                 [](const Sent& sent) { return sent.may_be_there(); });
-  // One that had ended before may have had successors since.
+  // If the lease had already ended, other leaders may have followed since.
   const bool known = event.what == LeaseAnswered::What::kGone && event.revision != 0;
   if (!open || !known) return StepDown(std::move(settling_why_));
   revision_ = std::max(revision_, event.revision);
@@ -131,11 +135,11 @@ void Member::ReadReign(Revision at) {
                 .key = layout_.Log(applied_.slot + 1), .end = layout_.log_end(), .revision = at}}});
 }
 
-// Where it does not tell, it was tried: what may be there is in doubt.
+// If the read failed, it is not retried: batches that may have been written are in doubt.
 void Member::SettleAnswered(Outcome& outcome) {
   const auto* done = std::get_if<Done>(&outcome);
   if (done != nullptr && done->ranges.size() == 1) {
-    // Where somebody had deleted the leader key before, it may be another leader's batch.
+    // If the leader key was deleted before the revocation, a slot may hold another leader's batch.
     const auto is_there = [&](const Sent& sent) {
       return std::any_of(done->ranges[0].begin(), done->ranges[0].end(), [&](const KeyValue& one) {
         return one.key == layout_.Log(sent.slot) && one.value == Encode(sent.batch);
@@ -187,7 +191,7 @@ bool Member::MaySendBatch() const {
   return window_.size() < in_flight_limit_ && pending_bytes_ >= options_.further_batch_bytes;
 }
 
-// All that is pending goes into one batch, or as many as it takes.
+// Sends the pending proposals in as few batches as possible, while the window allows.
 void Member::Pump() {
   while (MaySendBatch()) {
     const bool first = window_.empty();
@@ -209,7 +213,8 @@ void Member::Pump() {
   }
 }
 
-// Behind the batch before, or not at all; once, however often it is sent; and only in this reign.
+// The compares ensure that the batch is written only after its predecessor, at most once however
+// often it is sent, and only while this term's leader key exists.
 void Member::SendBatch(Sent& sent) {
   Txn txn;
   if (!MutantOn(Mutant::kEtcdNoFence)) txn.compares.push_back(StillLeads());
@@ -228,8 +233,8 @@ void Member::SendBatch(Sent& sent) {
   }
 }
 
-// From the first that is not there, and not before every answer has come: what is still under way
-// would only be overtaken.
+// Resends all unconfirmed batches. Waits for all outstanding responses first, because the new
+// requests would only overtake those still in flight.
 void Member::SendAgain() {
   if (!window_broken_ || !Due(batch_retry_)) return;
   for (const Sent& sent : window_) {
@@ -243,13 +248,13 @@ void Member::BatchAnswered(Slot slot, uint64_t request, Outcome& outcome) {
   auto sent = std::find_if(window_.begin(), window_.end(), [&](const Sent& one) {
     return one.slot == slot && one.request == request;
   });
-  if (sent == window_.end()) return;  // A later one proved that it is there.
+  if (sent == window_.end()) return;  // A later batch proved that this one is durable.
   sent->request = 0;
   const auto* done = std::get_if<Done>(&outcome);
   if (done != nullptr && done->succeeded) return DurableUpTo(slot);
   const auto* not_done = std::get_if<NotDone>(&outcome);
   const bool no_space = not_done != nullptr && not_done->why == NotDone::Why::kNoSpace;
-  // The request that uses up the quota is done, and answered so all the same.
+  // The request that exhausts the quota is executed, although it is answered with NOSPACE.
   const bool maybe = no_space && !MutantOn(Mutant::kEtcdFullIsRefused);
   if (maybe || std::holds_alternative<NoAnswer>(outcome)) sent->unanswered = true;
   if (settling_ != 0) return;
@@ -264,8 +269,8 @@ void Member::BatchAnswered(Slot slot, uint64_t request, Outcome& outcome) {
   Settle(TroubleWith("etcd's max-request-bytes is too small", outcome));
 }
 
-// An error that nobody knows may go on for ever, while etcd keeps the lease, which is not written
-// to its log.
+// An unrecognized error may persist forever while etcd keeps renewing the lease, because renewals
+// do not pass through its log.
 void Member::NothingTaken(const Outcome& outcome) {
   if (!nothing_taken_since_) nothing_taken_since_ = now_;
   if (now_ - *nothing_taken_since_ < kLeasesWithoutAWrite * options_.lease) return;
@@ -278,23 +283,24 @@ void Member::BatchFailed(Sent& sent, const Done& done) {
   if (leader.empty() || leader[0].create_revision != reign_) {
     return ReignIsOver();
   }
-  // In our reign nobody else writes there: an answer was lost, the batch was not.
+  // No other process writes the slot in this term: an earlier attempt succeeded, and its response
+  // was lost.
   if (!done.ranges[1].empty()) return DurableUpTo(sent.slot);
   window_broken_ = true;
   if (sent.behind_known) {
-    // The last batch that is applied stays: no leader deletes that one.
+    // The predecessor is missing, although no leader deletes the last applied batch.
     Failed(batch_retry_);
     if (++sent.times_unfounded < kTimesUnfoundedMax) return;
     return StepDown(
         {"the group is damaged: another client deleted " + layout_.Log(sent.slot - 1) + " in etcd",
          {}});
   }
-  // It has overtaken the batch before, which is on its way or must be sent again.
+  // The batch has overtaken its predecessor, which is in flight or must be resent.
   in_flight_limit_ = std::max<uint64_t>(in_flight_limit_ / 2, 1);
   in_order_ = 0;
 }
 
-// A batch that is there proves those before it.
+// A written batch proves that all earlier batches are written.
 void Member::DurableUpTo(Slot slot) {
   std::vector<Applied> entries;
   std::vector<uint64_t> ids;
@@ -324,9 +330,9 @@ void Member::DurableUpTo(Slot slot) {
 
 // ---- Reads --------------------------------------------------------------------------------------
 
-// The own leader key, read from etcd's log after the barrier came, proves that until then nobody
-// else has written: so what was committed is what was applied when this reign began, and the
-// batches that were sent before the barrier. For those it waits.
+// Reading this term's leader key through etcd's log, after the barrier arrived, proves that no
+// other process had written until then. The committed entries are therefore those applied at the
+// start of the term, plus batches sent before the barrier. The barrier waits for those batches.
 void Member::On(ReadBarrier& event) {
   if (phase_ != Phase::kLeading) return Do(ReadsRefused{{event.id}});
   if (MutantOn(Mutant::kEtcdStaleRead) || MutantOn(Mutant::kEtcdTrustsItself))
@@ -335,8 +341,8 @@ void Member::On(ReadBarrier& event) {
   barriers_behind_ = window_.empty() ? applied_.slot : window_.back().slot;
 }
 
-// Also now and then without a barrier: so a leader hears that its key is gone, or that etcd takes
-// no writes.
+// Also runs periodically without a barrier, so that a leader notices when its key is deleted or
+// etcd accepts no writes.
 void Member::Prove() {
   if (round_ || !Due(proof_retry_) || (barriers_.empty() && now_ < prove_at_)) return;
   round_ = Round{std::exchange(barriers_, {}), barriers_behind_};
@@ -351,7 +357,7 @@ void Member::ProofAnswered(Outcome& outcome) {
   round_.reset();
   const auto* done = std::get_if<Done>(&outcome);
   if (done == nullptr) {
-    // Asked again, with those that came meanwhile.
+    // Retry these barriers together with those that arrived meanwhile.
     barriers_.insert(barriers_.begin(), round.ids.begin(), round.ids.end());
     barriers_behind_ = std::max(barriers_behind_, round.behind);
     Failed(proof_retry_);

@@ -1,5 +1,5 @@
-// Reading what etcd holds, all as of one revision: identity, term and leader, the snapshot if the
-// log before it is needed here, and the log. Then the watch goes on behind that revision.
+// The loading phase reads the group's state at a single revision: identity, term and leader, the
+// snapshot if it covers unapplied entries, and the log. The watch then starts after that revision.
 #include <algorithm>
 #include <utility>
 
@@ -11,15 +11,15 @@
 namespace assent::txlog::etcd {
 namespace {
 
-// So many pages in order, and one may hold twice as much. More than two: where only one batch comes
-// at a time, the first of a load is one that is known already.
+// The page size limit doubles after this many consecutive successful pages. It must exceed two: if
+// only one batch fits in a page, the first page of a load holds a batch that is already applied.
 constexpr uint64_t kPagesForMore = 8;
 
-// What a stale read could say too must be said so often, and for the time of a lease, by etcd's
-// log.
+// An apparent data loss that a stale read could explain must be confirmed by this many reads
+// through etcd's log, and must persist for a lease period.
 constexpr int kTimesToBelieve = 3;
 
-// It may have been too long for the link, or for the time that there was.
+// Whether the response may have been too large for the connection or for the timeout.
 bool MayBeTooLong(const Outcome& outcome) {
   const auto* no = std::get_if<NotDone>(&outcome);
   return no == nullptr || no->why == NotDone::Why::kTooLarge;
@@ -33,7 +33,7 @@ void Member::StartLoad(bool after_failure) {
   campaign_ = removal_ = 0;
   load_under_way_ = false;
   if (after_failure) Failed(load_retry_);
-  ++watch_;  // What the one before still brings is none of ours.
+  ++watch_;  // Ignore further events of the previous watch.
   Do(StopWatch{});
 }
 
@@ -42,7 +42,7 @@ void Member::SendLoad() {
   load_ = Load{.known = revision_};
   std::vector<Operation> reads = {Range{layout_.identity()}, Range{layout_.term()},
                                   Range{layout_.leader()}, Range{layout_.snapshot()}};
-  // Deletes, even of nothing, pass an etcd without space.
+  // etcd accepts deletes, even no-op ones, when it is out of space.
   Send({Kind::kLoadHead}, doubt_ ? ReadThroughLog(std::move(reads), Delete{layout_.leader()})
                                  : Txn{.then = std::move(reads)});
 }
@@ -50,7 +50,7 @@ void Member::SendLoad() {
 void Member::LoadAnswered(Kind kind, Outcome& outcome) {
   auto* done = std::get_if<Done>(&outcome);
   if (done == nullptr) {
-    // Also when the revision is compacted meanwhile: then from the beginning, as of now.
+    // The revision may also have been compacted meanwhile. Restart at the current revision.
     Tell(TroubleWith("cannot read the log from etcd", outcome));
     if (kind == Kind::kLoadLog && MayBeTooLong(outcome)) PageTooLong();
     return StartLoad(true);
@@ -59,14 +59,14 @@ void Member::LoadAnswered(Kind kind, Outcome& outcome) {
   return kind == Kind::kLoadChunk ? ChunkRead(*done) : LogRead(*done);
 }
 
-// Why a member whose group this was can't go on; empty: it can.
+// Returns why the group's data appears lost or replaced; empty if this member can continue.
 std::string Member::WhatIsLost(const Done& head) const {
   if (head.ranges[0].empty() || head.ranges[1].empty()) {
     return "there is no group under " + options_.prefix +
            " in etcd: it was never bootstrapped, or was removed";
   }
-  // Neither its name nor its revision tells alone: a restored group keeps the name, and an etcd
-  // that is begun anew has the same revisions once more.
+  // Neither the name nor the revision suffices alone: a restored group keeps its name, and a
+  // reinitialized etcd reuses the same revisions.
   const KeyValue& identity = head.ranges[0][0];
   if (!identity_.empty() && identity.value != identity_) {
     return "prefix " + options_.prefix + " in etcd contains group '" +
@@ -147,14 +147,15 @@ void Member::ChunkRead(Done& done) {
   }
   slots_.clear();
   applied_ = {snapshot.index, snapshot.term, snapshot.slot - 1};
-  load_.joined = true;  // Of what was applied before nothing counts any more.
+  load_.joined = true;  // The snapshot replaces the applied entries, so skip their check.
   Do(Restore{snapshot.index, snapshot.term, std::move(pieces_.state)});
   pieces_ = {};
   SendLoadLog();
 }
 
 void Member::SendLoadLog() {
-  // Of the batch that a snapshot ends in, nothing but the snapshot may be applied yet.
+  // Skip the check if no batch is applied, or if the snapshot's last batch has been applied only
+  // through the snapshot.
   if (applied_.slot == 0 || (load_.snapshot && applied_.slot < load_.snapshot->slot)) {
     load_.joined = true;
   }
@@ -192,7 +193,8 @@ void Member::LogRead(Done& done) {
   SendLoadLog();
 }
 
-// So that an answer holds about page_bytes, whatever the batches' size.
+// Adjusts the page size so that a response holds about page_bytes, whatever the size of the
+// batches.
 void Member::PageRead(uint64_t bytes) {
   if (++page_.in_order % kPagesForMore == 0) {
     page_.keys_max = std::min(page_.keys_max * 2, Page::kKeysMax);
@@ -201,8 +203,8 @@ void Member::PageRead(uint64_t bytes) {
   page_.keys = std::clamp<int64_t>(page_.keys, 1, page_.keys_max);
 }
 
-// What was applied stays so, and the next load goes on from there: with at least one key that comes
-// each time, it ends.
+// Applied entries are kept and the next load resumes after them, so loading terminates if each
+// attempt reads at least one new key.
 void Member::PageTooLong() {
   page_.keys = page_.keys_max = std::max<int64_t>(page_.keys / 2, 1);
   page_.in_order = 0;
@@ -219,7 +221,8 @@ void Member::Loaded() {
   load_under_way_ = false;
   load_retry_ = {};
   campaigns_behind_ = 0;
-  // Where nobody else leads, what has ended the own lead is over when there is the next.
+  // Without another leader, the problem that ended this process's leadership stays reported until
+  // the next leader is elected.
   if (load_.leader && load_.leader->value.owner != options_.owner) Tell({});
   leader_known_at_ = load_.revision;
   KnowLeader(std::move(load_.leader));
@@ -230,7 +233,7 @@ bool Member::Take(Slot slot, std::string_view bytes, std::vector<Applied>* entri
   const bool next = slot == applied_.slot + 1 || MutantOn(Mutant::kEtcdWatchGapIgnored);
   std::optional<Batch> batch = next ? DecodeBatch(bytes) : std::nullopt;
   if (!batch || batch->term < applied_.term) return false;
-  // Only the first batch behind a snapshot may hold entries that are applied.
+  // Only the first batch after a snapshot may hold entries that are already applied.
   if (MutantOn(Mutant::kEtcdWatchGapIgnored)) {
     applied_.index = std::max(applied_.index, batch->first_index - 1);
   }
@@ -246,7 +249,7 @@ bool Member::Take(Slot slot, std::string_view bytes, std::vector<Applied>* entri
   return true;
 }
 
-// Does the log hold what is applied here last?
+// Whether the page starts with the last batch that this process applied.
 bool Member::Joins(const std::vector<KeyValue>& page) {
   if (page.empty() || page[0].key != layout_.Log(applied_.slot)) return false;
   const std::optional<Batch> batch = DecodeBatch(page[0].value);

@@ -1,4 +1,4 @@
-// What belongs to every phase: events, requests, the lease, who leads.
+// Code shared by all phases: event dispatch, requests, the lease, and tracking the leader.
 #include "txlog/etcd/core/member.h"
 
 #include <algorithm>
@@ -10,7 +10,7 @@
 
 namespace assent::txlog::etcd {
 
-// Always false: no key is created so late.
+// The compare is always false: no create revision exceeds the maximum.
 Txn ReadThroughLog(std::vector<Operation> reads, Operation write) {
   const std::string key = std::visit([](const auto& one) { return one.key; }, write);
   Compare never{
@@ -33,7 +33,7 @@ std::vector<Action> Member::Step(MonotonicTime now, Event event) {
   if (broken_) return {};
   now_ = now;
   may_send_batch_ = false;
-  // Before anything else: whoever was held up for long must not go on as if it had not been.
+  // Check the lease first: a process that was paused for long must not continue as the leader.
   if (phase_ == Phase::kLeading && !LeaseHolds())
     StepDown({"the lease expired according to the local clock", {}});
   std::visit([this](auto& one) { On(one); }, event);
@@ -47,7 +47,7 @@ size_t Member::open_proposals() const {
   return open;
 }
 
-// Whatever may be done now is done. Each part looks by itself whether it is its time.
+// Starts all work that is due. Each function checks its own preconditions.
 void Member::Advance() {
   KeepLeaseAlive();
   switch (phase_) {
@@ -99,7 +99,7 @@ void Member::On(TxnAnswered& event) {
     revision_ = std::max(revision_, done->revision);
   }
   auto found = requests_.extract(event.request);
-  if (found.empty()) return;  // Of a phase that is over.
+  if (found.empty()) return;  // The request belongs to an earlier phase.
   switch (found.mapped().kind) {
     case Kind::kLoadHead:
     case Kind::kLoadChunk:
@@ -108,7 +108,7 @@ void Member::On(TxnAnswered& event) {
     case Kind::kCampaign:
       return CampaignAnswered(event.outcome);
     case Kind::kRemoveOwnKey:
-      // Whether it went is told by the watch.
+      // The watch reports whether the key was deleted.
       removal_ = 0;
       if (std::holds_alternative<Done>(event.outcome)) return;
       Failed(campaign_retry_);
@@ -123,8 +123,8 @@ void Member::On(TxnAnswered& event) {
     case Kind::kSnapshot:
       return SavingAnswered(event.outcome);
     case Kind::kResign:
-      // Done or not: after this nothing is written here. If the key is still there, it is removed
-      // as any other key of ours that leads nothing.
+      // Stop writing, whether or not the delete succeeded. If the key still exists, RemoveOwnKey
+      // deletes it like any other stale leader key of this process.
       return StepDown({"a leadership transfer was requested", {}});
   }
 }
@@ -146,7 +146,7 @@ bool Member::LeaseHolds() const {
   return lease_ != 0 && (now_ < lease_until_ || MutantOn(Mutant::kEtcdTrustsItself));
 }
 
-// A lease holds at least from when we asked, which was before etcd answered.
+// The TTL is counted from the time of the request, which is safe because etcd starts it later.
 void Member::On(LeaseAnswered& event) {
   if (settling_ != 0 && event.request == settling_) return LeaseRevoked(event);
   if (event.request != lease_request_) return;
@@ -175,7 +175,7 @@ void Member::On(LeaseAnswered& event) {
   }
 }
 
-// ---- Who leads ----------------------------------------------------------------------------------
+// ---- Tracking the leader ------------------------------------------------------------------------
 
 void Member::DoubtLeader() {
   if (!announced_) return;
@@ -190,12 +190,12 @@ void Member::KnowLeader(std::optional<Leader> leader) {
   if (leader_) term_ = std::max(term_, leader_->value.term);
   if (same) return;
   announced_ = true;
-  // A reign of ours that we do not lead is nobody's.
+  // A stale leader key of this process is reported as no leader.
   if (leader_ && leader_->value.owner != options_.owner) {
     hold_off_until_ = {};
-    campaign_retry_ = {};  // When this one goes, it is worth trying at once.
+    campaign_retry_ = {};  // Campaign immediately when this leader's key is deleted.
     campaigns_behind_ = 0;
-    Tell({});  // What kept us from the lead is over.
+    Tell({});  // Clear the problem that kept this process from leading.
     Do(LeaderKnown{leader_->value.term, leader_->value.owner, leader_->value.address});
   } else {
     Do(LeaderKnown{term_, 0, {}});

@@ -1,15 +1,14 @@
-// One process of a group whose log lives in etcd, pure: it is told what happened, and when, and
-// answers what must be done. No thread, clock or socket; the same options and events give the same
-// actions.
+// The state machine of one process in a group whose log is stored in etcd. Pure: it takes events
+// and the time, and returns actions. It uses no thread, clock or socket; the same options and
+// events give the same actions.
 //
-// The rules that all safety rests on (docs/internals/protocols.md and docs/internals/etcd-log.md
-// say why):
-//  - A reign is a create revision of the leader key: no two are alike, and only the step that takes
-//    the key raises the term. Every write of a leader compares it with its own, so a reign that is
-//    over writes nothing, however late its requests arrive.
-//  - A batch is written behind the batch before it or not at all, so the log never has a gap.
-//  - Whoever takes the leader key writes the first entry of the new term in the same step, and only
-//    if the log ends where its own does: who leads has everything.
+// Safety rests on these rules (see docs/internals/protocols.md and docs/internals/etcd-log.md):
+//  - The create revision of the leader key is a unique fencing token, and only the transaction that
+//    creates the key increments the term. Every write of a leader compares that revision with its
+//    own, so a deposed leader writes nothing, however late its requests arrive.
+//  - A batch is written only if its predecessor exists, so the log never has a gap.
+//  - The transaction that creates the leader key also writes the first entry of the new term, and
+//    succeeds only if the candidate has applied the whole log. A leader therefore has all entries.
 #pragma once
 
 #include <cstdint>
@@ -34,23 +33,23 @@ class Member {
  public:
   explicit Member(Options options);
 
-  // Advances by one event; `now` never falls. Late and unknown answers are expected. The first Tick
-  // begins. After a Halt every event is ignored.
+  // Advances by one event; `now` must not decrease. Late and unknown answers are expected. The
+  // first Tick starts the member. After a Halt every event is ignored.
   std::vector<Action> Step(MonotonicTime now, Event event);
 
   enum class Phase {
-    kLoading,    // Reads snapshot and log; leads nothing.
-    kFollowing,  // Has read all, and is told what is added; takes the lead when there is nobody.
+    kLoading,    // Reads the snapshot and the log; not the leader.
+    kFollowing,  // Watches for new entries, and campaigns when there is no leader.
     kLeading,
   };
   Phase phase() const { return phase_; }
   Term term() const { return term_; }  // The highest known here.
   Index applied_index() const { return applied_.index; }
-  // Until when it may lead by its own clock, if etcd is not heard again; nothing: it has no lease.
+  // When the lease expires by the local clock, unless it is renewed; nullopt without a lease.
   std::optional<MonotonicTime> lease_until() const {
     return lease_ != 0 ? std::optional(lease_until_) : std::nullopt;
   }
-  // Proposals that are taken and have no fate yet.
+  // The number of accepted proposals that have no result yet.
   size_t open_proposals() const;
 
  private:
@@ -66,7 +65,7 @@ class Member {
     kSnapshot,
     kResign,
   };
-  // Of what etcd told, and what may come of a stale read.
+  // An apparent data loss that is not confirmed yet, because it may be due to a stale read.
   struct Doubt {
     MonotonicTime since{};
     int times = 0;
@@ -75,12 +74,12 @@ class Member {
     Kind kind = Kind::kLoadHead;
     Slot slot = 0;
   };
-  // Grows with each failure, from retry_min to retry_max.
+  // Exponential backoff, from retry_min to retry_max.
   struct Retry {
     MonotonicTime at{};
     Duration next{};
   };
-  // How far the log is applied: `slot` wholly, or nothing of the one behind.
+  // The last applied entry, and the last slot that is completely applied.
   struct Position {
     Index index = 0;
     Term term = 0;
@@ -91,14 +90,14 @@ class Member {
     LeaderValue value;
   };
   struct Load {
-    Revision known = 0;     // etcd's revision when it began, at least.
-    Revision revision = 0;  // Everything is read as of then.
+    Revision known = 0;     // The highest revision known when the load began.
+    Revision revision = 0;  // All reads use this revision.
     std::optional<SnapshotValue> snapshot;
     Revision snapshot_changed = 0;
-    bool joined = false;  // What is applied was found in etcd.
+    bool joined = false;  // The last applied batch was found in etcd, or needs no check.
     std::optional<Leader> leader;
   };
-  // What is read of a snapshot. Its pieces never change: a load that failed need not begin anew.
+  // A partly read snapshot. Chunks are immutable, so a failed load can resume from here.
   struct Pieces {
     std::optional<SnapshotValue> of;
     uint64_t count = 0;
@@ -108,8 +107,8 @@ class Member {
   struct Page {
     static constexpr int64_t kKeysMax = 1024;
     int64_t keys = 64;
-    int64_t keys_max = kKeysMax;  // Halved when an answer was too long, slowly doubled otherwise.
-    uint64_t in_order = 0;        // Answers since then.
+    int64_t keys_max = kKeysMax;  // Reduced after an oversized response; doubles slowly.
+    uint64_t in_order = 0;        // Successful pages since the last reduction.
   };
   struct SlotEnd {
     Slot slot = 0;
@@ -121,16 +120,16 @@ class Member {
     Slot slot = 0;
     Batch batch;
     std::vector<uint64_t> ids;
-    uint64_t request = 0;       // Under way; 0: none is.
-    bool unanswered = false;    // One was, so the batch may be there.
-    bool behind_known = false;  // The one before was known to be there when this was sent last.
-    int times_unfounded = 0;    // And was not.
+    uint64_t request = 0;       // The request in flight, or 0.
+    bool unanswered = false;    // An attempt's result is unknown, so the batch may be written.
+    bool behind_known = false;  // The predecessor was known to be written at the last attempt.
+    int times_unfounded = 0;    // How often that predecessor was missing nevertheless.
 
     bool may_be_there() const { return request != 0 || unanswered; }
   };
   struct Round {
     std::vector<uint64_t> ids;
-    Slot behind = 0;  // Answered once this one is applied.
+    Slot behind = 0;  // The barriers are answered once this slot is applied.
   };
   struct Saving {
     enum class Step { kNone, kChunks, kSwitch, kSweep, kFind, kTrim };
@@ -138,7 +137,7 @@ class Member {
     SnapshotValue value;
     std::string state;
     uint64_t chunk = 0;
-    std::string trim_end;  // Of the batches found.
+    std::string trim_end;  // The exclusive end of the batches that kFind returned.
     uint64_t request = 0;
     Retry retry;
   };
@@ -165,7 +164,7 @@ class Member {
   void KeepLeaseAlive();
   bool LeaseHolds() const;
   void KnowLeader(std::optional<Leader> leader);
-  // etcd was not heard for as long as a lease: whoever we know of may be gone.
+  // Reports the leader as unknown: etcd has not answered for a lease period, so it may be gone.
   void DoubtLeader();
 
   // ---- loading.cc ----
@@ -182,10 +181,10 @@ class Member {
   void PageRead(uint64_t bytes);
   void PageTooLong();
   void Loaded();
-  // False: the batch is not the one that follows, or its bytes are no batch.
+  // Applies a batch. Returns false if it is not the next one, or can't be decoded.
   bool Take(Slot slot, std::string_view bytes, std::vector<Applied>* entries);
   bool Joins(const std::vector<KeyValue>& page);
-  // The batch that was applied last is so large.
+  // Records the size of the batch that was just applied.
   void NoteApplied(uint64_t bytes);
   void NoteSnapshot(const SnapshotValue& value, Revision changed);
 
@@ -218,7 +217,7 @@ class Member {
   void AnswerReads();
   void ResignWhenDone();
 
-  // ---- saving.cc: snapshots, and what they make superfluous ----
+  // ---- saving.cc: snapshots and log compaction ----
   void WantSnapshot();
   void Save();
   Txn SavingTxn();
@@ -235,7 +234,7 @@ class Member {
   Phase phase_ = Phase::kLoading;
 
   uint64_t next_request_ = 1;
-  std::map<uint64_t, Request> requests_;  // Whose answers are still of interest.
+  std::map<uint64_t, Request> requests_;  // Requests whose responses are still needed.
 
   LeaseId lease_ = 0;
   MonotonicTime lease_until_{};
@@ -243,24 +242,24 @@ class Member {
   MonotonicTime lease_asked_{};
   Retry lease_retry_;
 
-  // What etcd holds, as far as known here.
+  // The last known state of the group in etcd.
   Position applied_;
   Term term_ = 0;
-  Revision term_changed_ = 0;   // Of the term's key.
-  std::string identity_;        // The text of the group's. Empty: whichever is found.
-  Revision identity_made_ = 0;  // Of its key.
-  Revision revision_ = 0;       // The highest that etcd has told.
+  Revision term_changed_ = 0;   // The mod revision of the term key.
+  std::string identity_;        // The expected value of the identity key; empty: any.
+  Revision identity_made_ = 0;  // The mod revision of the identity key.
+  Revision revision_ = 0;       // The highest revision that etcd has reported.
   std::optional<Leader> leader_;
   Revision leader_known_at_ = 0;
   bool announced_ = false;
   SnapshotValue snapshot_;         // index 0: there is none.
-  Revision snapshot_changed_ = 0;  // Of its key.
-  std::deque<SlotEnd> slots_;      // From the snapshot's on.
+  Revision snapshot_changed_ = 0;  // The mod revision of the snapshot key.
+  std::deque<SlotEnd> slots_;      // The applied slots, starting at the snapshot's.
   uint64_t bytes_behind_snapshot_ = 0;
 
   bool load_under_way_ = false;
   Load load_;
-  std::optional<Doubt> doubt_;  // Of the last heads that were read.
+  std::optional<Doubt> doubt_;  // Set while kLoadHead responses suggest data loss.
   Pieces pieces_;
   Page page_;
   Retry load_retry_;
@@ -268,25 +267,25 @@ class Member {
 
   uint64_t campaign_ = 0;  // The request under way.
   Term campaign_term_ = 0;
-  Slot campaign_slot_ = 0;  // The end of the log that it builds on.
+  Slot campaign_slot_ = 0;  // The last slot of the log that the campaign expects.
   uint64_t removal_ = 0;
   int campaigns_behind_ = 0;
   Retry campaign_retry_;
-  MonotonicTime hold_off_until_{};  // After a resignation, others come first.
+  MonotonicTime hold_off_until_{};  // After resigning, let other processes campaign first.
 
   Revision reign_ = 0;
   std::deque<Proposal> pending_;
   uint64_t pending_bytes_ = 0;
   std::deque<Sent> window_;
-  bool window_broken_ = false;  // A batch was not taken: all that is not there is sent again.
+  bool window_broken_ = false;  // A write failed: all unconfirmed batches must be resent.
   uint64_t in_flight_limit_ = 1;
   uint64_t in_order_ = 0;  // Batches since one overtook another.
   Retry batch_retry_;
   uint64_t batch_bytes_max_ = 0;
-  std::optional<MonotonicTime> nothing_taken_since_;  // Nothing that was asked of etcd's log.
-  uint64_t settling_ = 0;  // The request that ends the reign, or reads what is there of it.
+  std::optional<MonotonicTime> nothing_taken_since_;  // Since writes and proofs began to fail.
+  uint64_t settling_ = 0;  // Settle's request: the lease revocation, then the log read.
   Trouble settling_why_;
-  std::vector<uint64_t> barriers_;  // Wait for the next round.
+  std::vector<uint64_t> barriers_;  // Waiting for the next round.
   Slot barriers_behind_ = 0;
   std::optional<Round> round_;
   uint64_t proof_ = 0;

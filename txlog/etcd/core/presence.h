@@ -1,5 +1,5 @@
-// Which processes of a group are there: each keeps a key of its own that ends with its lease. For
-// people who ask; nobody leads, follows or decides by it.
+// Tracks the running processes of a group: each keeps its own key, attached to its lease. The list
+// is for operators only; elections, replication and decisions never depend on it.
 #pragma once
 
 #include <chrono>
@@ -17,27 +17,27 @@
 
 namespace assent::txlog::etcd {
 
-// Pure but for what it is given. Not thread-safe.
+// Pure, except for the callbacks that it is given. Not thread-safe.
 class Presence {
  public:
   using Send = std::function<void(const SendTxn&)>;
-  // The processes; nothing: etcd has not told.
+  // Receives the processes, or nullopt if they could not be read from etcd.
   using Listed = std::function<void(std::optional<std::vector<PresenceValue>>)>;
 
-  // Its requests have numbers that no Member (core/member.h) has.
+  // Its request numbers are disjoint from those of Member (core/member.h).
   Presence(const std::string& prefix, PresenceValue self, Send send)
       : layout_(prefix), self_(std::move(self)), send_(std::move(send)) {}
 
-  // This process holds `lease`, 0: none. Puts the key if it does not hang on that one yet; until it
-  // does, again and again.
+  // `lease`: this process's lease, or 0. Puts the key unless it is already attached to that lease,
+  // and retries until it is.
   void Tick(MonotonicTime now, LeaseId lease);
   // `done` runs once, when etcd has answered, or Stop was called.
   void List(Listed done);
-  // False: the answer is to no request of this object's.
+  // Returns false if the answer is not for a request of this object.
   bool TakeAnswer(TxnAnswered& event);
   void Stop();
 
-  // Between attempts to put the key.
+  // The interval between attempts to put the key.
   static constexpr std::chrono::seconds kRetry{3};
 
  private:

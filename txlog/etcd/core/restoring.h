@@ -1,12 +1,12 @@
-// A group's first moment in etcd when it goes on from a state: the steps that make it, pure. The
-// state comes first, in pieces that nobody looks at; the last step names it, and only then is there
-// a group. So steps that end midway leave none, and can be begun anew at any time.
+// Builds the transactions that create a group in etcd from a restored state. Pure. The state is
+// written first, in unreferenced chunks. The last step refers to them and creates the group. An
+// interrupted attempt therefore leaves no group, and can be restarted at any time.
 //
-// A request may be done long after it was given up, when the group that it meant has been removed
-// and another attempt is under way. So each step builds on the one before: a piece is written
-// behind the piece before it, the group is named behind the last piece, and only the group that
-// this attempt has named is swept. Whoever removes pieces of an attempt removes all of them, so
-// that the last is never there without the others.
+// etcd may execute a request long after it was abandoned, when its group has been removed and
+// another attempt is in progress. Each step is therefore conditional on the previous one: a chunk
+// requires the previous chunk, creating the group requires the last chunk, and the sweep requires
+// the group that this attempt created. The chunks of an attempt must be deleted all together, so
+// that the last one never exists without the others.
 #pragma once
 
 #include <cstddef>
@@ -20,19 +20,20 @@ namespace assent::txlog::etcd {
 
 class Restoring {
  public:
-  // `draw` tells this attempt from every other. `state` is not empty.
+  // `draw` is unique to this attempt. `state` must not be empty.
   Restoring(const std::string& prefix, Identity identity, std::string state, uint64_t draw,
             uint64_t chunk_bytes);
 
-  // Of Step, from 0.
+  // The number of steps. Step numbers start at 0.
   size_t steps() const { return value_.chunks + 1; }
-  // Each holds only behind the one before and while there is no group, and may be done twice but
-  // for the last. One that does not hold reads the identity and the snapshot in force.
+  // A step succeeds only after the previous one, and only while there is no group. All but the last
+  // may be repeated. A step whose compares fail reads the identity and the current snapshot.
   Txn Step(size_t number) const;
-  // From what a last step has read that did not hold: it had been done before, by us.
+  // Takes the response to a last step whose compares failed. Returns whether this attempt had
+  // already executed that step.
   bool IsOurs(const Done& refused) const;
-  // What attempts that were cut short have left. `named`: the answer to the last step, which held
-  // or IsOurs.
+  // Deletes the chunks of interrupted attempts. `named`: the response to the last step, which must
+  // have succeeded or satisfy IsOurs.
   Txn Sweep(const Done& named) const;
 
  private:

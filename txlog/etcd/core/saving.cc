@@ -1,6 +1,6 @@
-// Snapshots of a leader: written in pieces under a name of their own, put in force by one step, and
-// then what they make superfluous is deleted. Each step is sent until etcd has answered it, and may
-// be done twice.
+// A leader writes a snapshot in chunks under a unique name, makes it current in one transaction,
+// and then deletes the obsolete snapshots and batches. Each step is idempotent, and is retried
+// until etcd answers.
 #include <algorithm>
 
 #include "base/crc32c.h"
@@ -22,13 +22,13 @@ void Member::WantSnapshot() {
 
 void Member::On(SaveSnapshot& event) {
   const bool busy = saving_.step == Saving::Step::kChunks || saving_.step == Saving::Step::kSwitch;
-  snapshot_wanted_ = false;  // If this one is not taken, another is asked for.
+  snapshot_wanted_ = false;  // If this snapshot is ignored, another will be requested.
   if (phase_ != Phase::kLeading || busy) return;
   if (event.index <= snapshot_.index || event.index > applied_.index) return;
   auto end = std::find_if(slots_.begin(), slots_.end(),
                           [&](const SlotEnd& one) { return one.last_index >= event.index; });
   if (end == slots_.end()) return;
-  snapshot_wanted_ = true;  // Until it is in force.
+  snapshot_wanted_ = true;  // Request no other until this one is current.
   if (saving_.request != 0) requests_.erase(saving_.request);
   saving_ = Saving{.step = Saving::Step::kChunks};
   saving_.value = {.name = SnapshotName(term_, event.index),
@@ -61,7 +61,7 @@ Txn Member::SavingTxn() {
               saving_.state.substr(saving_.chunk * options_.chunk_bytes, options_.chunk_bytes)}};
       break;
     case Saving::Step::kSwitch:
-      // An unanswered request of an earlier one must not bring that back.
+      // A delayed request for an earlier snapshot must not make that snapshot current again.
       if (!MutantOn(Mutant::kEtcdSwitchedBack)) {
         txn.compares.push_back({.key = layout_.snapshot(),
                                 .what = Compare::What::kModRevision,
@@ -70,7 +70,7 @@ Txn Member::SavingTxn() {
       txn.then = {Put{layout_.snapshot(), Text(saving_.value)}};
       break;
     case Saving::Step::kSweep:
-      // Only older ones, which is safe however late it is done: names rise.
+      // Names increase, so this deletes only older snapshots, however late it is executed.
       txn.then = {Delete{layout_.snapshots_begin(), layout_.Chunk(snapshot_.name, 0)}};
       break;
     case Saving::Step::kFind:
@@ -95,7 +95,7 @@ void Member::SavingAnswered(Outcome& outcome) {
     if (whole && !done->ranges[0].empty() && done->ranges[0][0].create_revision == reign_ &&
         saving_.step == Saving::Step::kSwitch && !done->ranges[1].empty() &&
         done->ranges[1][0].value == Text(saving_.value)) {
-      // An answer was lost, the step was not.
+      // An earlier attempt succeeded, and its response was lost.
       return Saved(*done, done->ranges[1][0].mod_revision);
     }
     return ReignIsOver();

@@ -10,7 +10,7 @@ bool IsDigit(char c) { return c >= '0' && c <= '9'; }
 
 using Version = std::tuple<int, int, int>;
 
-// Of "3.5.9", whatever follows it.
+// Parses a version such as "3.5.9", ignoring any suffix.
 std::optional<Version> ParseVersion(std::string_view text) {
   int numbers[3] = {};
   size_t at = 0;
@@ -65,8 +65,8 @@ Trouble TroubleWith(const std::string& what, const Outcome& outcome) {
   return {what + ": " + InWords(outcome), AlarmOf(outcome)};
 }
 
-// etcd's changelogs: 3.5.3 mends its issue 13766; 3.4.20 (14254) and 3.5.7 (14884) let what writes
-// nothing pass when the quota is used up.
+// From etcd's changelogs: 3.5.3 fixes etcd issue 13766; 3.4.20 (14254) and 3.5.7 (14884) accept
+// requests that add no data when the quota is exhausted.
 std::string FaultsOf(std::string_view version) {
   const std::optional<Version> parsed = ParseVersion(version);
   if (!parsed) return "";

@@ -1,4 +1,4 @@
-// What keeps etcd from its work, in words for people that name the remedy.
+// Describes etcd's health problems and their remedies to operators.
 #pragma once
 
 #include <string>
@@ -9,19 +9,19 @@
 
 namespace assent::txlog::etcd {
 
-// What an alarm that etcd has raised means, and what to do about it.
+// Describes an etcd alarm and its remedy.
 std::string Explain(std::string_view alarm);
 
-// The alarm that this answer tells of; empty: none.
+// The alarm that the outcome reports; empty if there is none.
 std::string AlarmOf(const Outcome& outcome);
 
-// etcd's words, and the remedy where there is one. Empty for what was done.
+// etcd's error message, with the remedy if one is known. Empty for Done.
 std::string InWords(const Outcome& outcome);
 
-// `what` did not succeed, with this answer.
+// The health problem for the failure `what`, with the error and alarm of `outcome`.
 Trouble TroubleWith(const std::string& what, const Outcome& outcome);
 
-// What is wrong with an etcd of this version for a log; empty: nothing that is known.
+// The known bugs of this etcd version that affect the log; empty if there are none.
 std::string FaultsOf(std::string_view version);
 
 }  // namespace assent::txlog::etcd
