@@ -1,4 +1,4 @@
-// Runs fsync on its own thread. Requests that arrive during one fsync share the next.
+// Runs fsync on its own thread, once for each request, in order.
 #pragma once
 
 #include <functional>
@@ -15,9 +15,9 @@ class Forcer {
  public:
   // `path`: for messages. `calls` must outlive it.
   Forcer(std::string path, FileCalls& calls);
-  ~Forcer();  // After all that was asked for.
+  ~Forcer();  // Completes all queued requests first.
 
-  // Closes `fd` afterwards. `done` runs on the thread.
+  // Fsyncs and then closes `fd`. `done` runs on the worker thread.
   void Force(int fd, std::function<void(Status)> done);
 
  private:

@@ -54,7 +54,7 @@ class VoterSeats {
   void Forget(const Gid& gid);
 
   bool Has(const Gid& gid) const { return seats_.contains(gid); }
-  // The database keeps no trace of it.
+  // Whether the branch voted read-only. The database keeps no trace of such a branch.
   bool IsReader(const Gid& gid) const;
   const std::unordered_map<Gid, quorum::Voter>& all() const { return seats_; }
 
@@ -90,7 +90,7 @@ class VoterSeats {
   std::map<std::string, std::vector<link::VoterAsked>> gathered_;  // By address.
   std::mt19937_64 random_;
   Counts counts_;
-  // By group, for the groups in which this agent has voted. Nothing: it has a leader.
+  // When each group in which this agent has voted lost its leader; nullopt while it has one.
   std::map<uint32_t, std::optional<MonotonicTime>> unled_since_{{0, std::nullopt}};
 };
 
