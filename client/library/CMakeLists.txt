@@ -86,7 +86,8 @@ set(cmake_dir ${CMAKE_INSTALL_LIBDIR}/cmake/assent)
 install(TARGETS libassent EXPORT assent ARCHIVE ${component})
 install(EXPORT assent NAMESPACE assent:: FILE assent-targets.cmake DESTINATION ${cmake_dir} ${component})
 install(DIRECTORY ${include_dir} TYPE INCLUDE ${component} FILES_MATCHING PATTERN *.h)
-write_basic_package_version_file(assent-config-version.cmake COMPATIBILITY SameMinorVersion)
+# The API only grows, so this version satisfies a request for an earlier one, such as 0.1.
+write_basic_package_version_file(assent-config-version.cmake COMPATIBILITY SameMajorVersion)
 # Both find their own place, wherever it is installed.
 file(RELATIVE_PATH prefix_from_here /${CMAKE_INSTALL_LIBDIR}/pkgconfig /)
 configure_file(assent.pc.in assent.pc @ONLY)

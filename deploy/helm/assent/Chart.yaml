@@ -1,5 +1,5 @@
 apiVersion: v2
 name: assent
 description: Coordinators and agents of Assent, a distributed transaction coordinator
-version: 0.1.0
-appVersion: "0.1.0"
+version: 0.4.0
+appVersion: "0.4.0"

@@ -1,5 +1,6 @@
 """What the tests need to build and run Java programs, including those of the guide."""
 import re
+import subprocess
 from pathlib import Path
 from typing import Tuple
 from urllib.parse import urlsplit
@@ -8,7 +9,8 @@ from cluster import Cluster
 
 ROOT = Path(__file__).parents[3]
 MAVEN = ROOT / "tests/clients/java/maven"
-JAR = ROOT / "build/java/library/assent-client-0.1.0.jar"
+VERSION = subprocess.check_output([ROOT / "tools/version"], text=True).strip()
+JAR = ROOT / f"build/java/library/assent-client-{VERSION}.jar"
 GUIDE = (ROOT / "docs/guides/java.md").read_text("utf-8")
 # These options shorten the start.
 JAVA = ("java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC")
