@@ -43,7 +43,7 @@ using branch::CauseName;
 using branch::Decision;
 using branch::Finish;
 using branch::FinishName;
-using branch::JournalWord;
+using branch::JournalState;
 using branch::Vote;
 
 // ---- Values ---------------------------------------------------------------------------------
@@ -180,7 +180,7 @@ class RowSink {
 
 // The error for the statement named by `what`, whose sink rejected further rows. How much of the
 // statement was executed is unknown, and its reader has an incomplete result.
-WorkError NotWanted(const std::string& what);
+WorkError RowsRejected(const std::string& what);
 
 // Runs one branch at a time on one connection. Not thread-safe, except that Cancel may be called
 // from any thread. Calls block on the database.
@@ -201,7 +201,7 @@ class WorkSession {
 
   // The network may have silently dropped a session that has been idle for longer. On PostgreSQL,
   // Start then sends no announced work, so that the branch can be retried on another session.
-  static constexpr std::chrono::seconds kSurelyThere{60};
+  static constexpr std::chrono::seconds kTrustedIdleMax{60};
 
   // Begins a branch. After an error the session is clean again, or session_lost.
   virtual std::optional<WorkError> Start(const Gid& gid, const StartOptions& options) = 0;
@@ -249,7 +249,7 @@ class WorkSession {
   // Finishes the prepared branch on the session to which it is attached. Only if
   // AttachedWhenPrepared. After session_lost, close this session and continue with a FinishSession.
   virtual FinishAnswer FinishPrepared(Decision decision, const Evidence& evidence,
-                                      JournalWord journal) = 0;
+                                      JournalState journal) = 0;
 };
 
 // ---- Finish sessions ---------------------------------------------------------------------------
@@ -280,7 +280,7 @@ struct FinishOrder {
   Decision decision = Decision::kAbort;
   Gid gid;
   Evidence evidence;
-  JournalWord journal = JournalWord::kNothing;  // For a commit.
+  JournalState journal = JournalState::kNothing;  // For a commit.
 };
 
 // A session reserved for finishing and recovery, never used for work. Not thread-safe.
@@ -302,14 +302,14 @@ class FinishSession {
   // - An absent branch is kDone for Commit if the application was to commit it, as with the
   //   journal's kWill; and for Rollback, because the application may have rolled it back. A server
   //   that records outcomes (PostgreSQL) is still queried, and its answer takes precedence.
-  virtual FinishAnswer Commit(const Gid& gid, const Evidence& evidence, JournalWord journal) = 0;
+  virtual FinishAnswer Commit(const Gid& gid, const Evidence& evidence, JournalState journal) = 0;
   virtual FinishAnswer Rollback(const Gid& gid, const Evidence& evidence) = 0;
   FinishAnswer End(const FinishOrder& order) {
     return order.decision == Decision::kCommit ? Commit(order.gid, order.evidence, order.journal)
                                                : Rollback(order.gid, order.evidence);
   }
   // FinishAll runs up to BatchSizeMax orders in one round trip, and returns their results in order.
-  virtual size_t TakesAtOnce() const { return 1; }
+  virtual size_t BatchSizeMax() const { return 1; }
   virtual std::vector<FinishAnswer> FinishAll(const std::vector<FinishOrder>& orders) {
     return {End(orders.front())};
   }
@@ -357,7 +357,7 @@ class FinishSession {
   }
   // Branches of this cluster and resource whose witness row is at least a minute old. Each call
   // returns the next batch. An empty result ends the scan, and the next call restarts it.
-  virtual Result<std::vector<Gid>> Unforgotten() { return std::vector<Gid>(); }
+  virtual Result<std::vector<Gid>> OldWitnesses() { return std::vector<Gid>(); }
 
   // The lock waits of the whole server, sampled after the call began. A waiter is reported with
   // every holder of the lock, and with the nearest waiter ahead of it in the queue, through which
@@ -473,7 +473,7 @@ struct ConnectOptions {
 struct InspectedBranch {
   Gid gid;
   Evidence evidence;  // From its vote, if known. Determines the outcome if it is not listed.
-  JournalWord journal = JournalWord::kNothing;
+  JournalState journal = JournalState::kNothing;
 };
 struct InspectRequest {
   std::vector<InspectedBranch> branches;

@@ -9,12 +9,12 @@
 
 namespace assent::ctl {
 
-std::vector<HandSql> HandSqlFor(const v1::Branch& branch) {
+std::vector<ManualSql> ManualSqlFor(const v1::Branch& branch) {
   Result<Gid> gid = ParseGid(branch.gid());
   if (!gid.ok()) return {};
-  std::vector<HandSql> all;
+  std::vector<ManualSql> all;
   for (const adapters::Kind& kind : adapters::Kinds()) {
-    HandSql sql{adapters::HandSqlOf(kind, *gid, branch.evidence()), std::string(kind.name)};
+    ManualSql sql{adapters::ManualSqlOf(kind, *gid, branch.evidence()), std::string(kind.name)};
     if (kind.name == branch.kind()) return {std::move(sql)};
     all.push_back(std::move(sql));
   }

@@ -10,13 +10,13 @@
 
 namespace assent::ctl {
 
-struct HandSql : adapters::HandSql {
+struct ManualSql : adapters::ManualSql {
   std::string kind;
 };
 
 // One entry, or one for each kind of database if the branch's is not known. None for a gid that is
 // not ours.
-std::vector<HandSql> HandSqlFor(const v1::Branch& branch);
+std::vector<ManualSql> ManualSqlFor(const v1::Branch& branch);
 
 // How `advice` says to end the branch: COMMITTED, ABORTED, or UNKNOWN.
 v1::Outcome AdvisedOutcome(const v1::Advice& advice, const std::string& gid);

@@ -303,7 +303,7 @@ std::string OrphansText(const v1::ListOrphansReply& reply) {
       rows.push_back({"next", NextStep(orphan.advice(), ToString(gid->gtrid))});
     }
     const v1::Outcome advised = AdvisedOutcome(orphan.advice(), orphan.gid());
-    for (const HandSql& sql : HandSqlFor(branch)) {
+    for (const ManualSql& sql : ManualSqlFor(branch)) {
       if (advised == v1::OUTCOME_UNKNOWN) break;
       rows.push_back({"manual SQL", advised == v1::OUTCOME_COMMITTED ? sql.commit : sql.rollback});
     }

@@ -25,7 +25,7 @@ Json BranchObject(const v1::Branch& branch, const v1::Advice* advice) {
                  {"evidence", branch.evidence()}};
   Json& sqls = object["hand_sql"] = Json::array();
   if (MayBePrepared(branch.state())) {
-    for (const HandSql& sql : HandSqlFor(branch)) {
+    for (const ManualSql& sql : ManualSqlFor(branch)) {
       sqls.push_back({{"kind", sql.kind},
                       {"inspect", sql.inspect},
                       {"commit", allows(v1::OUTCOME_COMMITTED) ? sql.commit : ""},

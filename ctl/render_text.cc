@@ -19,13 +19,13 @@ std::string Strip(const std::string& name, std::string_view prefix, Enum value) 
 // What a person may do about one branch. The verb that contradicts the outcome is not shown: it
 // would make the transaction mixed.
 std::string HandText(const v1::Branch& branch, v1::Outcome outcome, bool by_advice) {
-  std::vector<HandSql> sqls = HandSqlFor(branch);
+  std::vector<ManualSql> sqls = ManualSqlFor(branch);
   if (!MayBePrepared(branch.state()) || sqls.empty()) return "";
   // What somebody has ended can't be ended again; it can only be looked for.
   bool ended = branch.state() == v1::BRANCH_STATE_HEURISTIC_ROLLBACK ||
                branch.state() == v1::BRANCH_STATE_HEURISTIC_COMMIT;
   std::string text;
-  for (const HandSql& sql : sqls) {
+  for (const ManualSql& sql : sqls) {
     text += "  manual SQL for " + Visible(branch.resource()) +
             (sqls.size() == 1 ? "" : ", if it is " + sql.kind) + ":\n";
     std::vector<Cells> rows = {{"inspect", sql.inspect}};

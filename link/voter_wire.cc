@@ -58,7 +58,7 @@ struct FillAnswer {
     to->set_value(ToProto(from.outcome));
   }
   void operator()(const quorum::Refused&) const { to->set_kind(v1::VoterAnswer::REFUSED); }
-  void operator()(const quorum::NoWord&) const {}
+  void operator()(const quorum::VoteUnknown&) const {}
 };
 
 Result<quorum::Answer> ReadAnswer(const v1::VoterAnswer& from) {
@@ -83,7 +83,8 @@ Result<quorum::Answer> ReadAnswer(const v1::VoterAnswer& from) {
     case v1::VoterAnswer::REFUSED:
       return quorum::Answer(quorum::Refused{});
     default:
-      return quorum::Answer(quorum::NoWord{});  // What we do not understand counts for nothing.
+      return quorum::Answer(
+          quorum::VoteUnknown{});  // What we do not understand counts for nothing.
   }
 }
 

@@ -80,9 +80,9 @@ struct Refused {
 };
 // The voter does not know whether it has voted: its journal was lost, or it was told to forget.
 // This answer is not counted.
-struct NoWord {
-  bool operator==(const NoWord&) const = default;
+struct VoteUnknown {
+  bool operator==(const VoteUnknown&) const = default;
 };
-using Answer = std::variant<Promised, Accepted, Outranked, Decided, Refused, NoWord>;
+using Answer = std::variant<Promised, Accepted, Outranked, Decided, Refused, VoteUnknown>;
 
 }  // namespace assent::quorum

@@ -29,7 +29,7 @@ struct Words {
     return std::string("voter: knows the outcome, ") + Text(said.outcome);
   }
   std::string operator()(const Refused&) const { return "voter: has refused to vote yes"; }
-  std::string operator()(const NoWord&) const {
+  std::string operator()(const VoteUnknown&) const {
     return "voter: has no record of its vote; check that the agent has its original journal";
   }
 };
@@ -56,7 +56,7 @@ std::string ProgressOf(const Proposer& proposer) {
   return "";
 }
 
-std::string WordOf(const Proposer& proposer, size_t voter) {
+std::string DescribeLastAnswer(const Proposer& proposer, size_t voter) {
   const std::optional<Answer>& heard = proposer.heard()[voter];
   return heard ? std::visit(Words{}, *heard) : "voter: has not answered yet";
 }

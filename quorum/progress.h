@@ -12,6 +12,6 @@ namespace assent::quorum {
 // outcome is known.
 std::string ProgressOf(const Proposer& proposer);
 // Describes one voter's last answer.
-std::string WordOf(const Proposer& proposer, size_t voter);
+std::string DescribeLastAnswer(const Proposer& proposer, size_t voter);
 
 }  // namespace assent::quorum

@@ -59,7 +59,7 @@ class Proposer {
   void On(size_t voter, const Outranked& answer);
   void On(size_t voter, const Decided& answer);
   void On(size_t voter, const Refused& answer);
-  void On(size_t, const NoWord&) {}
+  void On(size_t, const VoteUnknown&) {}
 
   void Propose(Value value);
   bool Quorum() const;

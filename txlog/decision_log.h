@@ -24,13 +24,14 @@ using Index = uint64_t;
 inline constexpr size_t kRecordBytesMax = 1 << 20;
 
 // The result of a proposal.
-enum class Fate {
+enum class ProposalResult {
   // A majority has fsynced the record: every node will apply it, in this order. That is not yet a
   // decision: see Listener::OnApplied.
   kDurable,
   kRefused,  // Nothing was written, and never will be. Aborting is safe.
   kInDoubt,  // Leadership was lost midway; only entries applied later show the result.
 };
+using Fate = ProposalResult;  // For the files in tests/lint/older.
 
 // An applied log entry. An empty record is internal: the no-op that a leader commits at the start
 // of its term.
@@ -136,14 +137,15 @@ class DecisionLog {
   // is applied and this record was not among the applied ones, it never will be. Truncation here
   // proves nothing (docs/internals/protocols.md).
   //
-  // The three values of Fate cover all errors; a full disk gives kRefused. A failed fsync
+  // The three values of ProposalResult cover all errors; a full disk gives kRefused. A failed fsync
   // terminates the process, since the page cache can't be trusted afterwards.
-  virtual void Propose(std::string record, Term term, std::function<void(Fate)> done) = 0;
+  virtual void Propose(std::string record, Term term, std::function<void(ProposalResult)> done) = 0;
 
   // As Propose, but does not start an append: the record follows that of the next Propose and, if
   // the engine supports it, shares its fsync. For records that no caller waits for. An engine may
   // also append it immediately.
-  virtual void ProposeWithNext(std::string record, Term term, std::function<void(Fate)> done) {
+  virtual void ProposeWithNext(std::string record, Term term,
+                               std::function<void(ProposalResult)> done) {
     Propose(std::move(record), term, std::move(done));
   }
 

@@ -44,7 +44,7 @@ Check OfFinding(const Finding& finding) {
           .remedy = JoinRemedy({finding.remedy, finding.sql})};
 }
 
-Check OfRoom(const Examination& examined) {
+Check OfCapacity(const Examination& examined) {
   const uint64_t most = examined.report.prepared_max;
   const std::string now = std::to_string(examined.prepared_now);
   Check check{.name = "room for prepared branches",
@@ -130,7 +130,7 @@ void AdviseOnForeignBranches(std::vector<Gid> prepared, const std::string& clust
                 ToString(first),
        .remedy = "no agent of this cluster ends them. Only if this server is a copy that cluster " +
                  first.gtrid.cluster + " does not use, run " +
-                 HandSqlOf(*kind, first, evidence).rollback});
+                 ManualSqlOf(*kind, first, evidence).rollback});
 }
 
 void AdviseOnVanishedClients(uint64_t seconds, const std::string& remedy,
@@ -159,7 +159,7 @@ std::vector<Check> Diagnose(const Result<Examination>& examined) {
   }
   // Without access to the database the remaining checks were not made.
   if (checks[1].name == "database") return checks;
-  checks.push_back(OfRoom(*examined));
+  checks.push_back(OfCapacity(*examined));
   checks.push_back(DiagnoseClock(examined->clock_ahead, "the agent's"));
   checks.push_back(OfTrial(examined->trial));
   return checks;

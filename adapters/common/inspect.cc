@@ -30,7 +30,7 @@ void SetLocks(std::vector<HeldLock> locks, Inspection* to) {
 }
 
 void JudgeByJournal(const InspectedBranch& branch, const std::string& why, Inspection* to) {
-  if (branch.journal == JournalWord::kNothing) {
+  if (branch.journal == JournalState::kNothing) {
     to->found = Found::kUnknown;
     to->evidence = why + "; its outcome is unknown";
     return;

@@ -59,7 +59,7 @@ BranchStatements XaStatements(const Gid& gid) {
 }
 
 // `inspect` lists every prepared branch, since XA RECOVER takes no condition.
-HandSql XaHandSql(const char* inspect, const Gid& gid) {
+ManualSql XaManualSql(const char* inspect, const Gid& gid) {
   const BranchStatements steps = XaStatements(gid);
   return {.inspect = inspect, .commit = steps.commit + ";", .rollback = steps.rollback + ";"};
 }
@@ -79,13 +79,13 @@ constexpr std::array<Kind, 3> kKinds{{
      .later_evidence = LaterPostgresEvidence,
      .read_position = ReadPostgresPosition,
      .commit_in_one_phase = PostgresCommitsInOnePhase,
-     .hand_sql =
+     .manual_sql =
          [](const Gid& gid) {
            const BranchStatements steps = PostgresStatements(gid);
-           return HandSql{.inspect = "SELECT * FROM pg_prepared_xacts WHERE gid = " +
-                                     PostgresLiteral(gid) + ";",
-                          .commit = steps.commit + ";",
-                          .rollback = steps.rollback + ";"};
+           return ManualSql{.inspect = "SELECT * FROM pg_prepared_xacts WHERE gid = " +
+                                       PostgresLiteral(gid) + ";",
+                            .commit = steps.commit + ";",
+                            .rollback = steps.rollback + ";"};
          },
      .tag = PostgresTag,
      .promote = PromoteOnPostgres,
@@ -103,7 +103,7 @@ constexpr std::array<Kind, 3> kKinds{{
      .later_evidence = LaterMariadbEvidence,
      .read_position = ReadMariadbPosition,
      // Shows gids in the syntax that XA COMMIT and XA ROLLBACK accept.
-     .hand_sql = [](const Gid& gid) { return XaHandSql("XA RECOVER FORMAT='SQL';", gid); },
+     .manual_sql = [](const Gid& gid) { return XaManualSql("XA RECOVER FORMAT='SQL';", gid); },
      .needs_local_name = true,
      .promote = PromoteOnXa,
      .seal_sql = XaSealSql,
@@ -118,7 +118,7 @@ constexpr std::array<Kind, 3> kKinds{{
      .position_need = PositionNeed::kAlways,
      .later_evidence = LaterMysqlEvidence,
      .read_position = ReadMysqlPosition,
-     .hand_sql = [](const Gid& gid) { return XaHandSql("XA RECOVER CONVERT XID;", gid); },
+     .manual_sql = [](const Gid& gid) { return XaManualSql("XA RECOVER CONVERT XID;", gid); },
      .needs_local_name = true,
      .promote = PromoteOnXa,
      .seal_sql = XaSealSql,

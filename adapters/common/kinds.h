@@ -95,7 +95,7 @@ struct Promotion {
 };
 
 // The SQL with which an operator inspects or finishes a prepared branch.
-struct HandSql {
+struct ManualSql {
   std::string inspect;
   std::string commit;
   std::string rollback;
@@ -137,7 +137,7 @@ struct Kind {
   // Adds the statements of a one-phase commit. Call it after vote_itself and require_finishable.
   // Null: the database keeps no evidence of such a commit.
   void (*commit_in_one_phase)(const Gid& gid, BranchStatements* to) = nullptr;
-  HandSql (*hand_sql)(const Gid& gid) = nullptr;
+  ManualSql (*manual_sql)(const Gid& gid) = nullptr;
   // BranchStatements::tag for a branch with this much time left. Null: agents need no tag.
   std::vector<std::string> (*tag)(std::chrono::nanoseconds remaining) = nullptr;
 

@@ -67,8 +67,8 @@ std::string TakeLocalName(std::string* evidence) {
   return name;
 }
 
-HandSql HandSqlOf(const Kind& kind, const Gid& gid, std::string evidence) {
-  HandSql sql = kind.hand_sql(gid);
+ManualSql ManualSqlOf(const Kind& kind, const Gid& gid, std::string evidence) {
+  ManualSql sql = kind.manual_sql(gid);
   const std::string name = TakeLocalName(&evidence);
   if (name.empty()) return sql;
   for (std::string* statement : {&sql.commit, &sql.rollback}) {

@@ -24,7 +24,7 @@ std::string WithLocalName(const std::string& name, const std::string& evidence);
 // Removes that name and returns it. Empty if there is none.
 std::string TakeLocalName(std::string* evidence);
 // Kind::manual_sql, with the local name if the evidence has one.
-HandSql HandSqlOf(const Kind& kind, const Gid& gid, std::string evidence);
+ManualSql ManualSqlOf(const Kind& kind, const Gid& gid, std::string evidence);
 
 // INVALID_ARGUMENT if this kind of database needs a local name and `local_name` is empty.
 Status CheckPromotion(const Kind& kind, const std::string& local_name);

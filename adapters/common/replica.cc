@@ -9,9 +9,9 @@ bool RefusesLogin(const WorkError& error) {
 
 }  // namespace
 
-Hindrance ReplicaHindrance(const WorkError& error) {
+ReplicaProblem ProblemOfReplica(const WorkError& error) {
   if (RefusesLogin(error)) {
-    return {.needs_person = true,
+    return {.needs_operator = true,
             .found = error.detail,
             .remedy =
                 "grant the agent the same access as on the primary: it connects to a replica with "
@@ -23,8 +23,8 @@ Hindrance ReplicaHindrance(const WorkError& error) {
               "agent, or remove it from `replicas`"};
 }
 
-Hindrance PrimaryHindrance(const WorkError& error) {
-  return {.needs_person = RefusesLogin(error),
+ReplicaProblem ProblemOfPrimary(const WorkError& error) {
+  return {.needs_operator = RefusesLogin(error),
           .found = "can't read the primary's log position: " + error.detail,
           .remedy =
               "check that the resource's host and port point to a primary that accepts the agent"};

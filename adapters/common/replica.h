@@ -14,24 +14,24 @@ namespace assent::adapters {
 
 // A server's position in the primary's log. Opaque outside the adapter that created it, and never
 // sent to a server.
-struct LogPlace {
+struct LogPosition {
   std::string position;  // In the server's own format, suitable for display.
   std::string history;   // Distinguishes this log from the logs of other databases.
 };
 
 // Why a replica can't be compared with its primary, for display.
-struct Hindrance {
-  bool needs_person = false;  // Otherwise a server is unavailable, and may recover.
+struct ReplicaProblem {
+  bool needs_operator = false;  // Otherwise a server is unavailable, and may recover.
   std::string found;
   std::string remedy;  // Constant for as long as the cause is the same.
 };
 
 // For a replica or a primary that could not be connected to or queried.
-Hindrance ReplicaHindrance(const WorkError& error);
-Hindrance PrimaryHindrance(const WorkError& error);
+ReplicaProblem ProblemOfReplica(const WorkError& error);
+ReplicaProblem ProblemOfPrimary(const WorkError& error);
 
 // The timeout for connecting to a replica, and for each position query.
-inline constexpr std::chrono::milliseconds kReplicaPatience{2'000};
+inline constexpr std::chrono::milliseconds kReplicaTimeout{2'000};
 
 class Replica {
  public:
@@ -48,14 +48,14 @@ class Replica {
   // replace a lost one at the next call.
 
   // The position up to which the primary's commits are visible on the replica.
-  virtual std::variant<LogPlace, Hindrance> Replayed() = 0;
+  virtual std::variant<LogPosition, ReplicaProblem> Replayed() = 0;
   // A position that follows all of the primary's commits so far.
-  virtual std::variant<LogPlace, Hindrance> Written() = 0;
+  virtual std::variant<LogPosition, ReplicaProblem> Written() = 0;
   // Why the server is not a replica of this primary, if it is not. `written` must have been read
   // after `replayed`, so that a true replica can't be ahead. A mismatch closes both sessions: after
   // a failover the addresses may lead to other servers.
-  virtual std::optional<Hindrance> WhyStranger(const LogPlace& replayed,
-                                               const LogPlace& written) = 0;
+  virtual std::optional<ReplicaProblem> WhyNotReplica(const LogPosition& replayed,
+                                                      const LogPosition& written) = 0;
   // Whether a server at `replayed` has everything up to `written`. Queries no server.
   virtual bool Includes(const std::string& replayed, const std::string& written) const = 0;
 };

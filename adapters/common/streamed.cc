@@ -6,7 +6,7 @@
 
 namespace assent::adapters {
 
-WorkError NotWanted(const std::string& what) {
+WorkError RowsRejected(const std::string& what) {
   return {.cause = Cause::kStatementFailed,
           .code = std::string(CodeName(Code::kCancelled)),
           .detail = what + ": the caller stopped reading its rows"};

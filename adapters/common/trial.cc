@@ -40,7 +40,7 @@ std::string TrialFromXaRecover(int64_t format_id, size_t gtrid_bytes, std::strin
   return std::string(data.substr(0, gtrid_bytes)) + ":" + std::string(data.substr(gtrid_bytes));
 }
 
-Trial Carry(const TrialSteps& steps) {
+Trial RunTrialSteps(const TrialSteps& steps) {
   const auto began = std::chrono::steady_clock::now();
   Trial trial{.reached = Trial::Step::kBegun};
   for (const auto& [step, reached] : {std::pair(&steps.prepare, Trial::Step::kPrepared),
@@ -58,15 +58,15 @@ Trial Carry(const TrialSteps& steps) {
   return trial;
 }
 
-std::vector<std::string> LeftTrials::Due(const std::vector<std::string>& listed,
-                                         std::chrono::steady_clock::time_point now) {
+std::vector<std::string> AbandonedTrials::Due(const std::vector<std::string>& listed,
+                                              std::chrono::steady_clock::time_point now) {
   std::erase_if(since_, [&](const auto& known) {
     return std::find(listed.begin(), listed.end(), known.first) == listed.end();
   });
   std::vector<std::string> due;
   for (const std::string& id : listed) {
     auto& since = since_.try_emplace(id, now).first->second;
-    if (now - since < kLeftAfter) continue;
+    if (now - since < kAbandonedAfter) continue;
     since = now;
     due.push_back(id);
   }

@@ -42,14 +42,14 @@ struct TrialSteps {
   std::function<Status()> roll_back;
 };
 // Runs the steps in order, and stops at the first failure.
-Trial Carry(const TrialSteps& steps);
+Trial RunTrialSteps(const TrialSteps& steps);
 
 // Finds abandoned trials. It measures how long each has been listed, so that no clocks are
 // compared. Pure.
-class LeftTrials {
+class AbandonedTrials {
  public:
   // Longer than an examination takes.
-  static constexpr std::chrono::seconds kLeftAfter{20};
+  static constexpr std::chrono::seconds kAbandonedAfter{20};
 
   // Returns the listed trials to roll back. One that stays listed is due again after
   // kAbandonedAfter.

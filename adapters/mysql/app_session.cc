@@ -35,7 +35,8 @@ FinishAnswer Denied(const std::string& remedy) {
 }
 
 // Returns nullopt if the evidence names this server, or no server.
-std::optional<FinishAnswer> UnlessThere(const FinishTools& tools, const VoteEvidence& evidence) {
+std::optional<FinishAnswer> UnlessSameServer(const FinishTools& tools,
+                                             const VoteEvidence& evidence) {
   if (evidence.server.empty()) return std::nullopt;
   auto here = tools.identity.ReadEvidence(tools.connection);
   if (!here.ok()) return NotSent(Finish::kTransient, here.status().ToString());
@@ -51,7 +52,7 @@ std::string KillOf(const Preparer& preparer) {
 }  // namespace
 
 FinishAnswer CloseAgentSession(const FinishTools& tools, const VoteEvidence& evidence) {
-  if (auto elsewhere = UnlessThere(tools, evidence)) return *std::move(elsewhere);
+  if (auto elsewhere = UnlessSameServer(tools, evidence)) return *std::move(elsewhere);
   const std::string kill = KillOf(*evidence.preparer);
   // The session belongs to the agent's own user, so KILL needs no privilege.
   auto error = tools.connection.Run(kill);
@@ -64,7 +65,7 @@ FinishAnswer CloseAgentSession(const FinishTools& tools, const VoteEvidence& evi
 std::optional<FinishAnswer> CloseAppSession(const FinishTools& tools, const Gid& gid,
                                             const VoteEvidence& evidence, bool is_there) {
   Connection& connection = tools.connection;
-  if (auto elsewhere = UnlessThere(tools, evidence)) return elsewhere;
+  if (auto elsewhere = UnlessSameServer(tools, evidence)) return elsewhere;
   if (!evidence.preparer) return std::nullopt;
 
   auto missing = tools.rights.Missing(connection);
@@ -90,7 +91,7 @@ std::optional<FinishAnswer> CloseAppSession(const FinishTools& tools, const Gid&
     // KILL searches the unfiltered process list, so the session is gone. The grace period starts
     // now.
     tools.memory.Change(
-        gid, [](Remembered& branch) { branch.gone_since = std::chrono::steady_clock::now(); });
+        gid, [](FinishRecord& branch) { branch.gone_since = std::chrono::steady_clock::now(); });
     return NotSent(Finish::kTransient, kSettling);
   }
   if (error && error->number == kErKillDenied) {

@@ -70,7 +70,7 @@ std::string AddressOf(const ConnectOptions& options) {
 }
 
 // The timeout for reads and writes on the socket.
-milliseconds PatienceOf(const ConnectOptions& options, Purpose purpose) {
+milliseconds SocketTimeoutOf(const ConnectOptions& options, Purpose purpose) {
   if (purpose == Purpose::kFinish) return options.finish_timeout;
   // The server ends statements at statement_timeout (see session_timeouts.cc). A server that is
   // still silent finish_timeout later is presumed dead.
@@ -116,7 +116,7 @@ void NoteChange(void* data, enum_mariadb_status_info info, ...) {
   if (type == SESSION_TRACK_SYSTEM_VARIABLES) {
     const std::string_view value = View(va_arg(rest, const MARIADB_CONST_STRING*));
     if (first == "character_set_client" || first == "character_set_results") {
-      tracked.foreign_text = tracked.foreign_text || value != "utf8mb4";
+      tracked.charset_changed = tracked.charset_changed || value != "utf8mb4";
     } else if (first == "last_gtid") {  // MariaDB.
       tracked.gtid = value;
     }
@@ -124,7 +124,7 @@ void NoteChange(void* data, enum_mariadb_status_info info, ...) {
     tracked.gtid = first;
   } else if (type == SESSION_TRACK_TRANSACTION_STATE) {
     // One letter for each kind of access that the transaction has made, and '_' for the others.
-    tracked.may_write_for_good = first.find('w') != std::string_view::npos;
+    tracked.may_write_nontransactional = first.find('w') != std::string_view::npos;
   } else if (type == SESSION_TRACK_STATE_CHANGE || type == SESSION_TRACK_SCHEMA) {
     tracked.changed = true;
   }
@@ -164,7 +164,7 @@ std::optional<SqlError> Connection::Connect(Purpose purpose, Tls tls) {
   const my_bool no = 0, yes = 1;
   const unsigned off = 0;
   const unsigned connect_seconds = WholeSeconds(options_.connect_timeout);
-  const unsigned silence_seconds = WholeSeconds(PatienceOf(options_, purpose));
+  const unsigned silence_seconds = WholeSeconds(SocketTimeoutOf(options_, purpose));
   mysql_options(handle, MYSQL_SET_CHARSET_NAME, "utf8mb4");
   // An automatic reconnect would silently lose the old session's branch.
   mysql_options(handle, MYSQL_OPT_RECONNECT, &no);
@@ -205,7 +205,7 @@ std::optional<SqlError> Connection::Connect(Purpose purpose, Tls tls) {
 
 // Without a CA the server can't be verified, but TLS still prevents passive eavesdropping. Use it
 // for a remote server that offers it, and for a local server that requires it.
-std::optional<SqlError> Connection::ConnectAsTheServerLikes(Purpose purpose) {
+std::optional<SqlError> Connection::ConnectNegotiatingTls(Purpose purpose) {
   const std::string mode = UrlParameter(options_, "sslmode");
   if (mode == "disable") return Connect(purpose, Tls::kOff);
   if (mode == "require") return Connect(purpose, Tls::kIfOffered);  // Open checks the result.
@@ -234,7 +234,7 @@ std::variant<std::unique_ptr<Connection>, WorkError> Connection::Open(const Conn
   std::unique_ptr<Connection> connection(new Connection(options, purpose));
   const bool verified = !options.tls_ca_file.empty();
   auto error = verified ? connection->Connect(purpose, Tls::kVerified)
-                        : connection->ConnectAsTheServerLikes(purpose);
+                        : connection->ConnectNegotiatingTls(purpose);
   if (error && verified && error->number == kErTlsFailed) {
     error->message += "; tls_ca_file must hold the CA that signed the server's certificate (" +
                       options.tls_ca_file + "), and the certificate must name the host " +
@@ -277,7 +277,7 @@ std::optional<SqlError> Connection::SetUp() {
     if (auto error = limit(login_.select_limit)) return error;
     if (auto error = SetNames()) return error;
   }
-  return CommitEachStatement();
+  return EnableAutocommit();
 }
 
 std::optional<SqlError> Connection::SetNames() {
@@ -331,7 +331,7 @@ bool Connection::HasEnded() {
   return true;
 }
 
-SqlError Connection::Noted(SqlError error) {
+SqlError Connection::MarkLostIfFatal(SqlError error) {
   if (MeansConnectionLost(error)) lost_ = true;
   return error;
 }
@@ -340,14 +340,14 @@ SqlError Connection::Failed() {
   if (lost_ || handle_ == nullptr) {
     return SqlError{.number = 2006, .state = "HY000", .message = "the session is lost"};
   }
-  return Noted(ErrorOf(handle_.get()));
+  return MarkLostIfFatal(ErrorOf(handle_.get()));
 }
 
 SqlError Connection::Failed(st_mysql_stmt* statement) {
   if (mysql_stmt_errno(statement) == 0) return Failed();
-  return Noted({.number = static_cast<int>(mysql_stmt_errno(statement)),
-                .state = mysql_stmt_sqlstate(statement),
-                .message = mysql_stmt_error(statement)});
+  return MarkLostIfFatal({.number = static_cast<int>(mysql_stmt_errno(statement)),
+                          .state = mysql_stmt_sqlstate(statement),
+                          .message = mysql_stmt_error(statement)});
 }
 
 st_mysql* Connection::Idle() {
@@ -380,7 +380,7 @@ std::optional<std::vector<Row>> Connection::TakePosted() {
   return std::exchange(posted_answer_, std::nullopt);
 }
 
-std::optional<SqlError> Connection::CommitEachStatement() {
+std::optional<SqlError> Connection::EnableAutocommit() {
   return facts_.autocommit ? std::nullopt : Run("SET autocommit = 1");
 }
 
@@ -398,7 +398,7 @@ std::optional<SqlError> Connection::Renew() {
     return error;
   }
   if (auto error = SetNames()) return error;
-  if (auto error = CommitEachStatement()) return error;
+  if (auto error = EnableAutocommit()) return error;
   tracked_ = {};
   return std::nullopt;
 }
@@ -439,7 +439,7 @@ std::string Connection::ExecuteOr(const std::string& name, const std::string& sq
   return named_.contains(name) ? "EXECUTE " + name : sql;
 }
 
-void Connection::StopKeeping() {
+void Connection::DisableStatementCache() {
   keeps_statements_ = false;
   (void)Idle();
   statements_.Clear();

@@ -39,9 +39,10 @@ using Row = std::vector<std::optional<std::string>>;
 // Session state that the server reports if tracking is enabled (session_track_*).
 struct Tracked {
   bool changed = false;  // Settings, the default database, user variables, temporary tables, ...
-  bool foreign_text = false;        // The session's character set is no longer UTF-8.
-  bool may_write_for_good = false;  // The transaction has write-locked a non-transactional table.
-  std::string gtid;                 // Of this session's last write to the binary log.
+  bool charset_changed = false;  // The session's character set is no longer UTF-8.
+  bool may_write_nontransactional =
+      false;         // The transaction has write-locked a non-transactional table.
+  std::string gtid;  // Of this session's last write to the binary log.
 };
 
 // Not thread-safe: one thread at a time.
@@ -70,7 +71,7 @@ class Connection {
   // The SQL that runs such a query: EXECUTE `name` if it is prepared, otherwise `sql`.
   std::string ExecuteOr(const std::string& name, const std::string& sql) const;
   // Releases all named and cached statements, and keeps none from now on.
-  void StopKeeping();
+  void DisableStatementCache();
   bool keeps_statements() const { return keeps_statements_; }
 
   // Runs several queries in one round trip, on connections of Purpose::kFinish. They run in order
@@ -132,13 +133,13 @@ class Connection {
       : options_(options), purpose_(purpose) {}
   std::optional<SqlError> SetUp();  // After the login.
   std::optional<SqlError> Connect(Purpose purpose, Tls tls);
-  std::optional<SqlError> ConnectAsTheServerLikes(Purpose purpose);
+  std::optional<SqlError> ConnectNegotiatingTls(Purpose purpose);
   // Enables TCP keepalives, so that a host that vanishes silently can't block a session forever.
   void KeepAlive();
   // Turns autocommit on. Without it, any table access would begin a transaction: XA statements
   // would then fail, and writes outside branches would be lost.
-  std::optional<SqlError> CommitEachStatement();
-  SqlError Noted(SqlError error);
+  std::optional<SqlError> EnableAutocommit();
+  SqlError MarkLostIfFatal(SqlError error);
   // Reads all results of the last request.
   std::vector<std::variant<std::vector<Row>, SqlError>> ReadAnswers();
 

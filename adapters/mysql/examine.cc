@@ -100,7 +100,7 @@ void AddRights(Connection& connection, const std::string& user, ProbeReport* rep
        .sql = {GrantSql(connection, user, *rights + " ON *.*")}});
 }
 
-void AddSightOfLocks(Connection& connection, const std::string& user, ProbeReport* report) {
+void CheckLockWaitVisibility(Connection& connection, const std::string& user, ProbeReport* report) {
   const auto waits = ReadLockWaits(connection, user);
   const Code code = waits.status().code();
   if (waits.ok() || code == Code::kAborted) return;
@@ -148,7 +148,7 @@ bool WaitDetached(Connection& connection, uint64_t preparer, std::chrono::millis
 Trial Try(std::unique_ptr<Connection> session, const ConnectOptions& options) {
   const std::string id = NewTrial(options.cluster, options.resource);
   const uint64_t preparer = session->facts().connection_id;
-  return Carry(
+  return RunTrialSteps(
       {.prepare =
            [&] {
              for (const char* verb : {"XA START ", "XA END ", "XA PREPARE "}) {
@@ -174,7 +174,7 @@ Trial Try(std::unique_ptr<Connection> session, const ConnectOptions& options) {
            },
        .find =
            [&] {
-             const auto listing = ListAndProve(*session);
+             const auto listing = ListAndCheckPrimary(*session);
              if (auto* error = std::get_if<SqlError>(&listing)) return Unavailable(TextOf(*error));
              const std::vector<std::string>& trials = std::get<Listing>(listing).trials;
              const bool found = std::find(trials.begin(), trials.end(), id) != trials.end();
@@ -242,7 +242,7 @@ Result<Examination> Examine(std::unique_ptr<Connection> connection, Succession& 
   AddAurora(*connection, &examined.report);
   AddUserVariables(*connection, options.user, &examined.report);
   AddRights(*connection, options.user, &examined.report);
-  AddSightOfLocks(*connection, options.user, &examined.report);
+  CheckLockWaitVisibility(*connection, options.user, &examined.report);
   CheckMetadataWaits(*connection, options.user, &examined.report);
   if (!refused) CheckReplication(*connection, options, &examined.report);
   if (Status s = CheckKeepalives(*connection, &examined.report); !s.ok()) return s;

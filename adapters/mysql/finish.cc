@@ -27,7 +27,7 @@ constexpr char kNotSent[] = "not sent: ";
 // have vanished, and the server would wait for hours.
 constexpr std::chrono::seconds kHeldMax{10};
 
-FinishAnswer Unanswered(const SqlError& error, const std::string& what) {
+FinishAnswer QueryFailure(const SqlError& error, const std::string& what) {
   FinishAnswer answer{.finish = Finish::kTransient,
                       .code = CodeOf(error),
                       .detail = what + ": " + error.message,
@@ -39,7 +39,7 @@ FinishAnswer Unanswered(const SqlError& error, const std::string& what) {
   return answer;
 }
 
-FinishAnswer Lose(Connection& connection, FinishAnswer answer) {
+FinishAnswer PropagateSessionLoss(Connection& connection, FinishAnswer answer) {
   if (answer.session_lost) connection.MarkLost();
   return answer;
 }
@@ -48,7 +48,7 @@ FinishAnswer Lose(Connection& connection, FinishAnswer answer) {
 std::optional<FinishAnswer> UnlessPrimary(const Why& why, const std::string& consequence) {
   if (IsPrimary(why)) return std::nullopt;
   if (const auto* error = std::get_if<SqlError>(&why)) {
-    return Unanswered(*error, "checking whether this is the primary");
+    return QueryFailure(*error, "checking whether this is the primary");
   }
   // After a switchover, the next connection may reach the new primary.
   return FinishAnswer{.finish = Finish::kTransient,
@@ -69,7 +69,7 @@ std::optional<FinishAnswer> UnlessRightServer(const FinishTools& tools, Decision
   const auto where =
       FindOrigin(tools.connection, tools.identity, tools.memory.succession, evidence, log);
   if (const auto* error = std::get_if<SqlError>(&where)) {
-    return Unanswered(*error, "not listed any more, and identifying the server failed");
+    return QueryFailure(*error, "not listed any more, and identifying the server failed");
   }
   const auto& origin = std::get<Origin>(where);
   const bool replaced = origin.kind == Origin::Kind::kElsewhere && identity.ok() &&
@@ -97,7 +97,7 @@ std::optional<FinishAnswer> UnlessRightServer(const FinishTools& tools, Decision
 std::optional<FinishAnswer> JudgeByWitness(const std::variant<Ending, SqlError>& asked,
                                            Decision decision) {
   if (const auto* error = std::get_if<SqlError>(&asked)) {
-    return Unanswered(*error, "not listed any more, and its witness row can't be read");
+    return QueryFailure(*error, "not listed any more, and its witness row can't be read");
   }
   const bool commit = decision == Decision::kCommit;
   const std::string row = "not listed any more; its row in " + std::string(kWitnessTable);
@@ -144,8 +144,8 @@ FinishAnswer JudgeAbsence(const FinishTools& tools, const FinishRequest& request
     return *std::move(judged);
   }
   answer.finish = Finish::kDone;
-  const Remembered remembered = tools.memory.Of(request.gid);
-  if (request.decision == Decision::kAbort && remembered.commit_unheard) {
+  const FinishRecord remembered = tools.memory.Of(request.gid);
+  if (request.decision == Decision::kAbort && remembered.commit_reply_lost) {
     answer.finish = Finish::kHazard;
     answer.detail =
         "not listed any more; the agent sent its commit but received no reply: check the data";
@@ -159,7 +159,7 @@ FinishAnswer JudgeAbsence(const FinishTools& tools, const FinishRequest& request
     return answer;
   }
   if (request.decision == Decision::kCommit) {
-    if (request.journal != JournalWord::kNothing) {
+    if (request.journal != JournalState::kNothing) {
       answer.detail = branch::kCommittedByJournal;
       return answer;
     }
@@ -204,7 +204,7 @@ FinishAnswer JudgeByListing(const FinishTools& tools, const FinishRequest& reque
     return JudgeAbsence(tools, request, listing.unidentified, std::move(answer));
   }
   answer.no_effect = true;
-  tools.memory.Change(request.gid, [](Remembered& branch) {
+  tools.memory.Change(request.gid, [](FinishRecord& branch) {
     branch.commit_failed = false;
     branch.gone_since.reset();
   });
@@ -228,7 +228,7 @@ std::optional<FinishAnswer> UnlessSettled(steady_clock::time_point gone_since) {
 
 bool IsHeldForLong(FinishMemory& memory, const Gid& gid) {
   const steady_clock::time_point now = steady_clock::now();
-  memory.Change(gid, [now](Remembered& branch) {
+  memory.Change(gid, [now](FinishRecord& branch) {
     if (!branch.held_since) branch.held_since = now;
   });
   return now - memory.Of(gid).held_since.value_or(now) >= kHeldMax;
@@ -249,7 +249,7 @@ std::optional<FinishAnswer> UnlessDetached(const FinishTools& tools, const Finis
     const bool must_list = evidence.holder != Holder::kAgent;
     auto looked = tools.watch.Look(tools.connection, request.gid, preparer, must_list);
     if (auto* error = std::get_if<SqlError>(&looked)) {
-      return Unanswered(*error, "checking the server before sending");
+      return QueryFailure(*error, "checking the server before sending");
     }
     const auto& seen = std::get<ServerWatch::Seen>(looked);
     if (evidence.holder != Holder::kAgent) {
@@ -268,7 +268,7 @@ std::optional<FinishAnswer> UnlessDetached(const FinishTools& tools, const Finis
     }
     gone_since = seen.gone_since.value_or(gone_since);
   }
-  tools.memory.Change(request.gid, [&](Remembered& branch) { branch.gone_since = gone_since; });
+  tools.memory.Change(request.gid, [&](FinishRecord& branch) { branch.gone_since = gone_since; });
   return UnlessSettled(gone_since);
 }
 
@@ -290,7 +290,7 @@ std::optional<FinishAnswer> WhyNotYet(const FinishTools& tools, const FinishRequ
 
 // Rule: never XA COMMIT ... ONE PHASE. MySQL accepts it for a prepared branch, and may then refuse
 // to start after a crash.
-std::string VerbOf(const FinishRequest& request) {
+std::string FinishSqlOf(const FinishRequest& request) {
   return (request.decision == Decision::kCommit ? "XA COMMIT " : "XA ROLLBACK ") +
          (request.local_name.empty()
               ? XaLiteral(request.gid)
@@ -305,19 +305,19 @@ void NoteSent(FinishMemory& memory, const FinishRequest& request, const SqlError
   if (request.decision == Decision::kAbort) {
     // Even if it failed, the only possible effect is a rollback.
     if (error == nullptr || lost || failed) {
-      memory.Change(request.gid, [](Remembered& branch) { branch.rollback_sent = true; });
+      memory.Change(request.gid, [](FinishRecord& branch) { branch.rollback_sent = true; });
     }
   } else if (failed) {
-    memory.Change(request.gid, [](Remembered& branch) { branch.commit_failed = true; });
+    memory.Change(request.gid, [](FinishRecord& branch) { branch.commit_failed = true; });
   } else if (lost) {
-    memory.Change(request.gid, [](Remembered& branch) { branch.commit_unheard = true; });
+    memory.Change(request.gid, [](FinishRecord& branch) { branch.commit_reply_lost = true; });
   }
 }
 
 std::optional<SqlError> Send(Connection& connection, FinishMemory& memory,
                              const FinishRequest& request) {
   const bool sent = connection.Idle() != nullptr;
-  auto error = connection.Run(OnlyWhereWritable(connection.facts(), VerbOf(request)));
+  auto error = connection.Run(OnlyWhereWritable(connection.facts(), FinishSqlOf(request)));
   if (sent) NoteSent(memory, request, error ? &*error : nullptr, connection.lost());
   return error;
 }
@@ -351,15 +351,16 @@ FinishAnswer AnswerTo(const FinishTools& tools, FinishRequest& request,
   FinishAnswer answer =
       listing != nullptr
           ? JudgeByListing(tools, request, *error, *listing)
-          : Unanswered(std::get<SqlError>(listed),
-                       error->message + ", and listing the prepared branches failed");
+          : QueryFailure(std::get<SqlError>(listed),
+                         error->message + ", and listing the prepared branches failed");
   answer.no_effect = answer.no_effect || error->number == kErXaNota;
   return answer;
 }
 
-FinishAnswer Told(Connection& connection, const FinishRequest& request, FinishAnswer answer) {
-  answer.detail = VerbOf(request) + ": " + answer.detail;
-  return Lose(connection, std::move(answer));
+FinishAnswer WithStatement(Connection& connection, const FinishRequest& request,
+                           FinishAnswer answer) {
+  answer.detail = FinishSqlOf(request) + ": " + answer.detail;
+  return PropagateSessionLoss(connection, std::move(answer));
 }
 
 }  // namespace
@@ -368,11 +369,11 @@ FinishAnswer FinishBranch(const FinishTools& tools, FinishRequest request) {
   Connection& connection = tools.connection;
   request.local_name = KnownLocalName(tools, request);
   if (connection.Idle() == nullptr) {
-    return Told(connection, request,
-                {.finish = Finish::kTransient,
-                 .detail = std::string(kNotSent) + "the session is lost",
-                 .session_lost = true,
-                 .no_effect = true});
+    return WithStatement(connection, request,
+                         {.finish = Finish::kTransient,
+                          .detail = std::string(kNotSent) + "the session is lost",
+                          .session_lost = true,
+                          .no_effect = true});
   }
   FinishAnswer answer{.finish = Finish::kDone};
   if (auto not_sent = WhyNotYet(tools, request)) {
@@ -381,7 +382,7 @@ FinishAnswer FinishBranch(const FinishTools& tools, FinishRequest request) {
   } else {
     answer = AnswerTo(tools, request, Send(connection, tools.memory, request));
   }
-  return Told(connection, request, std::move(answer));
+  return WithStatement(connection, request, std::move(answer));
 }
 
 std::vector<FinishAnswer> FinishBranches(const FinishTools& tools,
@@ -400,7 +401,7 @@ std::vector<FinishAnswer> FinishBranches(const FinishTools& tools,
       continue;
     }
     sent.push_back(i);
-    verbs.push_back(OnlyWhereWritable(connection.facts(), VerbOf(requests[i])));
+    verbs.push_back(OnlyWhereWritable(connection.facts(), FinishSqlOf(requests[i])));
   }
   if (!verbs.empty() && connection.Idle() != nullptr) {
     // They run in order until one fails. The rest did not run, and are sent individually. If the
@@ -418,7 +419,7 @@ std::vector<FinishAnswer> FinishBranches(const FinishTools& tools,
   }
   std::vector<FinishAnswer> all;
   for (size_t i = 0; i < requests.size(); ++i) {
-    all.push_back(known[i] ? Told(connection, requests[i], *std::move(known[i]))
+    all.push_back(known[i] ? WithStatement(connection, requests[i], *std::move(known[i]))
                            : FinishBranch(tools, requests[i]));
   }
   return all;
@@ -451,8 +452,8 @@ FinishAnswer FinishOwn(Connection& connection, FinishMemory& memory, const Finis
                                        .session_lost = true,
                                        .no_effect = no_effect};
   }
-  answer.detail = VerbOf(request) + ": " + answer.detail;
-  return Lose(connection, std::move(answer));
+  answer.detail = FinishSqlOf(request) + ": " + answer.detail;
+  return PropagateSessionLoss(connection, std::move(answer));
 }
 
 std::optional<SqlError> EndTrial(Connection& connection, const std::string& trial) {

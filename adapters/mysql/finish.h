@@ -19,7 +19,7 @@ struct FinishRequest {
   Decision decision = Decision::kAbort;
   Gid gid;
   Evidence evidence;
-  JournalWord journal = JournalWord::kNothing;
+  JournalState journal = JournalState::kNothing;
   std::string local_name{};  // Of a promoted branch. FinishBranch sets it.
 };
 

@@ -2,13 +2,13 @@
 
 namespace assent::adapters::mysql {
 
-Remembered FinishMemory::Of(const Gid& gid) const {
+FinishRecord FinishMemory::Of(const Gid& gid) const {
   MutexLock lock(mutex_);
   auto it = branches_.find(gid);
-  return it == branches_.end() ? Remembered{} : it->second;
+  return it == branches_.end() ? FinishRecord{} : it->second;
 }
 
-void FinishMemory::Change(const Gid& gid, const std::function<void(Remembered&)>& change) {
+void FinishMemory::Change(const Gid& gid, const std::function<void(FinishRecord&)>& change) {
   MutexLock lock(mutex_);
   auto [it, is_new] = branches_.try_emplace(gid);
   change(it->second);

@@ -14,7 +14,7 @@
 
 namespace assent::adapters::mysql {
 
-struct Remembered {
+struct FinishRecord {
   // This agent sent XA ROLLBACK, and the reply was OK or XAER_RMERR, or was lost with the
   // connection. A later absence therefore means that the branch was rolled back. MariaDB keeps no
   // other record; without this flag, a lost reply or a repeated request would be a hazard. (For
@@ -24,7 +24,7 @@ struct Remembered {
   // (WILL) then no longer proves the commit.
   bool commit_failed = false;
   // This agent sent XA COMMIT, and the reply was lost with the connection.
-  bool commit_unheard = false;
+  bool commit_reply_lost = false;
   // When its session was first seen to be gone (detached.h).
   std::optional<std::chrono::steady_clock::time_point> gone_since;
   // When it was first seen attached to an agent's session while another session was to finish it.
@@ -36,14 +36,14 @@ class FinishMemory {
  public:
   static constexpr size_t kCountMax = 50'000;
 
-  Remembered Of(const Gid& gid) const;
-  void Change(const Gid& gid, const std::function<void(Remembered&)>& change);
+  FinishRecord Of(const Gid& gid) const;
+  void Change(const Gid& gid, const std::function<void(FinishRecord&)>& change);
 
   Succession succession;
 
  private:
   mutable Mutex mutex_;
-  std::unordered_map<Gid, Remembered> branches_ GUARDED_BY(mutex_);
+  std::unordered_map<Gid, FinishRecord> branches_ GUARDED_BY(mutex_);
   std::deque<Gid> oldest_first_ GUARDED_BY(mutex_);
 };
 

@@ -47,7 +47,7 @@ FinishAnswer MysqlFinishSession::End(const FinishRequest& request) {
 }
 
 FinishAnswer MysqlFinishSession::Commit(const Gid& gid, const Evidence& evidence,
-                                        JournalWord journal) {
+                                        JournalState journal) {
   return End({.decision = Decision::kCommit, .gid = gid, .evidence = evidence, .journal = journal});
 }
 
@@ -96,13 +96,13 @@ void MysqlFinishSession::EndTrials(std::vector<std::string> listed) {
   std::erase_if(listed, [this](const std::string& trial) {
     return !IsTrialOf(trial, options_.cluster, options_.resource);
   });
-  for (const std::string& trial : left_trials_.Due(listed, std::chrono::steady_clock::now())) {
+  for (const std::string& trial : abandoned_trials_.Due(listed, std::chrono::steady_clock::now())) {
     (void)EndTrial(*connection_, trial);  // After a failure it stays listed, and is retried.
   }
 }
 
 Result<std::vector<PreparedBranch>> MysqlFinishSession::Recover() {
-  auto answer = ListAndProve(*connection_);
+  auto answer = ListAndCheckPrimary(*connection_);
   if (auto* error = std::get_if<SqlError>(&answer)) return WhyNotListed(*error, options_.user);
   auto& listing = std::get<Listing>(answer);
   if (const auto* why = std::get_if<std::optional<std::string>>(&listing.why_not_primary);
@@ -110,7 +110,7 @@ Result<std::vector<PreparedBranch>> MysqlFinishSession::Recover() {
     options_.current_server->NoteDemotion();
   }
   // Checked after the listing: a primary may have become read-only at any time before it.
-  if (Status primary = Proven(listing.why_not_primary); !primary.ok()) return primary;
+  if (Status primary = RequirePrimary(listing.why_not_primary); !primary.ok()) return primary;
   auto evidence = identity_.ReadEvidence(*connection_);
   if (!evidence.ok()) return evidence.status();
   EndTrials(std::move(listing.trials));
@@ -134,11 +134,11 @@ Result<std::vector<PreparedBranch>> MysqlFinishSession::Recover() {
 Result<std::vector<PrepareAnswer>> MysqlFinishSession::LookUp(
     const std::vector<AppHeldBranch>& branches) {
   const ServerFacts& facts = connection_->facts();
-  Look look{.cluster = options_.cluster, .resource = options_.resource};
-  auto answer = ListAndProve(*connection_);
+  LookupListing look{.cluster = options_.cluster, .resource = options_.resource};
+  auto answer = ListAndCheckPrimary(*connection_);
   if (auto* error = std::get_if<SqlError>(&answer)) return WhyNotListed(*error, options_.user);
   auto& listing = std::get<Listing>(answer);
-  if (Status primary = Proven(listing.why_not_primary); !primary.ok()) return primary;
+  if (Status primary = RequirePrimary(listing.why_not_primary); !primary.ok()) return primary;
   KeepOurs(&listing.gids);
   NoteListing(listing.gids);
   for (Gid& gid : listing.gids) look.listed[gid.gtrid].push_back(gid);
@@ -197,7 +197,7 @@ Status MysqlFinishSession::Forget(const std::vector<Gid>& gids) {
              : Ok();
 }
 
-Result<std::vector<Gid>> MysqlFinishSession::Unforgotten() {
+Result<std::vector<Gid>> MysqlFinishSession::OldWitnesses() {
   if (!options_.witness) return std::vector<Gid>();
   std::vector<Gid> gids;
   if (std::exchange(owes_end_, false)) return gids;

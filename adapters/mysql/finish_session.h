@@ -20,10 +20,10 @@ class MysqlFinishSession final : public FinishSession {
   MysqlFinishSession(const ConnectOptions& options, std::unique_ptr<Connection> connection,
                      std::shared_ptr<FinishMemory> memory);
 
-  FinishAnswer Commit(const Gid& gid, const Evidence& evidence, JournalWord journal) override;
+  FinishAnswer Commit(const Gid& gid, const Evidence& evidence, JournalState journal) override;
   FinishAnswer Rollback(const Gid& gid, const Evidence& evidence) override;
   // On MariaDB each statement checks read_only itself; on MySQL one check precedes the batch.
-  size_t TakesAtOnce() const override {
+  size_t BatchSizeMax() const override {
     return connection_->facts().flavour == Flavour::kMariadb ? 64 : 16;
   }
   std::vector<FinishAnswer> FinishAll(const std::vector<FinishOrder>& orders) override;
@@ -37,7 +37,7 @@ class MysqlFinishSession final : public FinishSession {
   Status CheckRole(const std::string& role) override;
   bool SeesProbeFinding() const override;
   Status Forget(const std::vector<Gid>& gids) override;
-  Result<std::vector<Gid>> Unforgotten() override;
+  Result<std::vector<Gid>> OldWitnesses() override;
   Result<std::vector<branch::LockWait>> LockWaits() override;
   Status EndWait(const branch::LockWait& wait) override;
   Result<std::vector<branch::OpenSession>> OpenSessions(
@@ -60,7 +60,7 @@ class MysqlFinishSession final : public FinishSession {
   RightsReader rights_;
   ServerWatch watch_;
   DetachedHolders detached_holders_;
-  LeftTrials left_trials_;
+  AbandonedTrials abandoned_trials_;
   WitnessReader witnesses_;
   bool owes_end_ = false;  // Unforgotten has read all rows, but not yet reported the end.
   // Shared with the resource; either may outlive the other.

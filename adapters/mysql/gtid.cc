@@ -64,8 +64,8 @@ bool HasAll(Flavour flavour, std::string_view applied, std::string_view wanted) 
   return true;
 }
 
-bool StemsFrom(Flavour flavour, std::string_view applied, std::string_view position,
-               std::string_view known) {
+bool IsReplicatedFrom(Flavour flavour, std::string_view applied, std::string_view position,
+                      std::string_view known) {
   const GtidIntervals of_primary = IntervalsOf(flavour, position);
   bool shares = false;
   for (std::string_view one : SplitGtids(applied, ',')) {
@@ -114,7 +114,7 @@ Received InStates(std::string_view gtid, std::string_view states) {
   return answer;
 }
 
-std::string ExecutedQuestion(Flavour flavour) {
+std::string ExecutedGtidsQuery(Flavour flavour) {
   return Concat(
       {"SELECT ", flavour == Flavour::kMariadb ? kMariadbExecutedSql : kMysqlExecutedSql});
 }

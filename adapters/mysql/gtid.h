@@ -29,7 +29,7 @@ Received InStates(std::string_view gtid, std::string_view states);
 
 // The query for a server's executed GTIDs. It returns a single value, which is empty if the server
 // assigns no GTIDs.
-std::string ExecutedQuestion(Flavour flavour);
+std::string ExecutedGtidsQuery(Flavour flavour);
 
 // Whether a replica that has applied `applied` has all of `wanted`. On MariaDB both are positions,
 // such as "0-4-15,1-5-16", and sequence numbers are compared per domain, as by MASTER_GTID_WAIT
@@ -40,8 +40,8 @@ bool HasAll(Flavour flavour, std::string_view applied, std::string_view wanted);
 // determine this, because unrelated MariaDB servers use the same sequence numbers. On MariaDB,
 // `applied` must therefore be covered by `known`, the primary's states in the format of InStates.
 // GTIDs of domains or uuids that the primary does not have are ignored. Pure.
-bool StemsFrom(Flavour flavour, std::string_view applied, std::string_view position,
-               std::string_view known);
+bool IsReplicatedFrom(Flavour flavour, std::string_view applied, std::string_view position,
+                      std::string_view known);
 
 // The GTIDs that a server has written or received.
 struct ServerLog {

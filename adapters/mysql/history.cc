@@ -83,11 +83,11 @@ Result<history::Report> HistoryCheck::Run(const history::Query& query) {
 
 Status HistoryCheck::Describe(const history::Query& query, history::Report* report) {
   const ServerFacts& facts = connection_.facts();
-  if (Status primary = Proven(WhyNotPrimary(connection_)); !primary.ok()) return primary;
+  if (Status primary = RequirePrimary(WhyNotPrimary(connection_)); !primary.ok()) return primary;
   auto identity = identity_.Read(connection_);
   if (!identity.ok()) return identity.status();
   const auto answers = connection_.QueryEach(
-      {ExecutedQuestion(facts.flavour),
+      {ExecutedGtidsQuery(facts.flavour),
        "SHOW GLOBAL VARIABLES WHERE Variable_name IN ('rpl_semi_sync_master_enabled', "
        "'rpl_semi_sync_source_enabled')"});
   if (const auto* error = std::get_if<SqlError>(&answers.back()))
@@ -155,7 +155,7 @@ Status HistoryCheck::WriteRow(const history::Query& query, history::Report* repo
 Status HistoryCheck::ProbeAll(const history::Query& query, const ServerLog& log,
                               history::Report* report) {
   if (query.probes.empty()) return Ok();
-  const auto answer = ListAndProve(connection_);
+  const auto answer = ListAndCheckPrimary(connection_);
   if (const auto* error = std::get_if<SqlError>(&answer))
     return WhyNotListed(*error, options_.user);
   std::set<std::string> prepared;

@@ -163,8 +163,8 @@ WaitingSession WaitingOf(const Server& server, uint64_t id, std::chrono::millise
 // Reports the transactions' locks and the sessions that wait for them. ALTER TABLE waits for a
 // metadata lock, whose holder neither server shows without further settings, and blocks other
 // sessions behind it.
-void Harm(const Server& server, const std::vector<const Transaction*>& transactions,
-          Inspection* to) {
+void AddLockImpact(const Server& server, const std::vector<const Transaction*>& transactions,
+                   Inspection* to) {
   std::unordered_set<std::string> ids;
   for (const Transaction* one : transactions) {
     ids.insert(one->id);
@@ -195,7 +195,7 @@ void Harm(const Server& server, const std::vector<const Transaction*>& transacti
 }
 
 // Returns true if the witness row determines the branch's state.
-bool TellByWitness(const std::variant<Ending, SqlError>& asked, Inspection* to) {
+bool InspectByWitness(const std::variant<Ending, SqlError>& asked, Inspection* to) {
   const auto* ending = std::get_if<Ending>(&asked);
   if (ending == nullptr || *ending == Ending::kUnknown) return false;
   const std::string row = "not listed; its row in " + std::string(kWitnessTable);
@@ -232,7 +232,7 @@ void JudgeAbsence(Connection& connection, const ConnectOptions& options,
     to->evidence = "not listed, and lost: " + origin.detail;
   } else if (origin.kind == Origin::Kind::kUnsure) {
     to->evidence = "not listed: " + origin.detail;
-  } else if (TellByWitness(asked, to)) {
+  } else if (InspectByWitness(asked, to)) {
     return;
   } else if (memory.Of(branch.gid).rollback_sent) {
     to->found = Found::kRolledBack;
@@ -253,10 +253,10 @@ std::string LocalNameNote(const Listing& listing, const Gid& gid) {
 
 Result<std::vector<Inspection>> Inspect(Connection& connection, const ConnectOptions& options,
                                         const FinishMemory& memory, const InspectRequest& request) {
-  auto answer = ListAndProve(connection);
+  auto answer = ListAndCheckPrimary(connection);
   if (const auto* error = std::get_if<SqlError>(&answer)) return WhyNotListed(*error, options.user);
   const Listing& listing = std::get<Listing>(answer);
-  if (Status primary = Proven(listing.why_not_primary); !primary.ok()) return primary;
+  if (Status primary = RequirePrimary(listing.why_not_primary); !primary.ok()) return primary;
   const std::unordered_set<Gid> listed(listing.gids.begin(), listing.gids.end());
   std::vector<Inspection> inspections;
   if (!request.branches.empty()) {
@@ -279,7 +279,7 @@ Result<std::vector<Inspection>> Inspect(Connection& connection, const ConnectOpt
     Inspection of_detached{.found = Found::kPrepared, .evidence = "listed as prepared"};
     of_detached.untold = server.untold;
     of_detached.among = static_cast<uint32_t>(std::max<size_t>(1, detached.size()));
-    Harm(server, detached, &of_detached);
+    AddLockImpact(server, detached, &of_detached);
     for (const InspectedBranch& branch : request.branches) {
       Inspection& one = inspections.emplace_back();
       one.gid = branch.gid;
@@ -304,7 +304,7 @@ Result<std::vector<Inspection>> Inspect(Connection& connection, const ConnectOpt
         for (const Transaction& trx : server.transactions) {
           if (trx.session == session) own.push_back(&trx);
         }
-        Harm(server, own, &one);
+        AddLockImpact(server, own, &one);
       } else {
         one = of_detached;
         one.gid = branch.gid;

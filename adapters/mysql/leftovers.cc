@@ -11,13 +11,14 @@ namespace assent::adapters::mysql {
 namespace {
 
 // The query itself releases named locks and clears LAST_INSERT_ID.
-constexpr char kGiveBack[] = "SELECT RELEASE_ALL_LOCKS(), LAST_INSERT_ID(0), CURRENT_ROLE()";
+constexpr char kReleaseLocksQuery[] =
+    "SELECT RELEASE_ALL_LOCKS(), LAST_INSERT_ID(0), CURRENT_ROLE()";
 constexpr char kOneRow[] = " LIMIT 1";  // Overrides sql_select_limit.
 
 // The last column is 0 if no user variable is left. MySQL needs version 8.0.16 and the privilege to
 // read that table; without the performance schema the table is empty.
-std::string QuestionFor(const ServerFacts& facts) {
-  return std::string(kGiveBack) + ", " +
+std::string LeftoversQuery(const ServerFacts& facts) {
+  return std::string(kReleaseLocksQuery) + ", " +
          (facts.flavour == Flavour::kMariadb
               ? "(SELECT COUNT(*) FROM information_schema.user_variables)"
               : "NOT @@performance_schema OR EXISTS (SELECT 1 FROM "
@@ -35,7 +36,7 @@ std::string TrackingOn(const ServerFacts& facts) {
          (facts.flavour == Flavour::kMariadb ? ",last_gtid'" : "', session_track_gtids='OWN_GTID'");
 }
 
-constexpr char kQuestionName[] = "assent_leftovers";
+constexpr char kLeftoversQueryName[] = "assent_leftovers";
 
 constexpr size_t kRole = 2;  // The column of CURRENT_ROLE().
 
@@ -47,28 +48,28 @@ void ForgetLocks(std::vector<Row>* answer) {
 }  // namespace
 
 std::optional<SqlError> Leftovers::Learn(Connection& connection) {
-  const std::string timeouts = "SET SESSION " + SilenceAssignments(connection.facts());
+  const std::string timeouts = "SET SESSION " + IdleTimeoutAssignments(connection.facts());
   settings_ = timeouts + TrackingOn(connection.facts());
-  question_ = QuestionFor(connection.facts());
+  query_ = LeftoversQuery(connection.facts());
   if (auto error = connection.Run(settings_)) {
     // Old servers and proxies don't support all of these. There the session is reset after every
     // branch.
     if (connection.lost()) return error;
     settings_ = timeouts;
-    question_.clear();
+    query_.clear();
     if (auto still = connection.Run(settings_)) return still;
   }
-  if (!question_.empty()) {
-    auto answer = connection.Query(question_);
+  if (!query_.empty()) {
+    auto answer = connection.Query(query_);
     auto* rows = std::get_if<std::vector<Row>>(&answer);
     if (rows != nullptr && rows->size() == 1 && rows->front().back() == "0") {
       ForgetLocks(rows);
       clean_ = std::move(*rows);
     } else {
-      question_.clear();
+      query_.clear();
     }
   }
-  auto role = connection.Query(std::string(kGiveBack) + kOneRow);
+  auto role = connection.Query(std::string(kReleaseLocksQuery) + kOneRow);
   if (auto* error = std::get_if<SqlError>(&role)) return std::move(*error);
   role_ = std::get<std::vector<Row>>(role).at(0).at(kRole);
   connection.tracked() = {};
@@ -85,10 +86,10 @@ void Leftovers::NoteStatement(const std::string& sql) {
 void Leftovers::AfterBranch(Connection& connection) {
   if (!used_) return;
   // A procedure may have prepared something else under that name.
-  if (!question_.empty() && !changed_unseen_ && !connection.tracked().changed) {
-    connection.Post(connection.ExecuteOr(kQuestionName, question_));
+  if (!query_.empty() && !changed_unseen_ && !connection.tracked().changed) {
+    connection.Post(connection.ExecuteOr(kLeftoversQueryName, query_));
   } else {
-    connection.Post(question_.empty() ? std::string(kGiveBack) + kOneRow : question_);
+    connection.Post(query_.empty() ? std::string(kReleaseLocksQuery) + kOneRow : query_);
   }
 }
 
@@ -98,10 +99,10 @@ std::optional<SqlError> Leftovers::BeforeBranch(Connection& connection, bool* re
   auto left = connection.TakePosted();
   if (left) ForgetLocks(&*left);
   const bool clean =
-      !question_.empty() && left == clean_ && !changed_unseen_ && !connection.tracked().changed;
+      !query_.empty() && left == clean_ && !changed_unseen_ && !connection.tracked().changed;
   used_ = changed_unseen_ = false;
   if (clean) {
-    connection.KeepPrepared(kQuestionName, question_);
+    connection.KeepPrepared(kLeftoversQueryName, query_);
     return std::nullopt;
   }
   *renewed = true;
@@ -125,9 +126,8 @@ std::optional<SqlError> RollBackNothing(Connection& connection) {
   return connection.Run("ROLLBACK TO SAVEPOINT assent_for_good");
 }
 
-std::variant<std::optional<std::string>, SqlError> WrittenForGood(Connection& connection,
-                                                                  const std::string& sql,
-                                                                  std::chrono::seconds took) {
+std::variant<std::optional<std::string>, SqlError> NontransactionalWrites(
+    Connection& connection, const std::string& sql, std::chrono::seconds took) {
   auto warnings = connection.Query("SHOW WARNINGS");
   if (auto* error = std::get_if<SqlError>(&warnings)) return std::move(*error);
   const auto& warned = std::get<std::vector<Row>>(warnings);

@@ -33,7 +33,7 @@ class Leftovers {
 
  private:
   std::string settings_;
-  std::string question_;    // Empty if the server does not support the query for this user.
+  std::string query_;       // Empty if the server does not support the query for this user.
   std::vector<Row> clean_;  // Its result in a new session.
   std::optional<std::string> role_;  // CURRENT_ROLE() at login.
   bool used_ = false;
@@ -46,8 +46,7 @@ std::optional<SqlError> RollBackNothing(Connection& connection);
 // Call right after a rollback. Names the non-transactional tables, with their engines, that the
 // statement `sql`, which ran for `took`, has written to. Returns nullopt if it wrote to none,
 // although the server reported that it might.
-std::variant<std::optional<std::string>, SqlError> WrittenForGood(Connection& connection,
-                                                                  const std::string& sql,
-                                                                  std::chrono::seconds took);
+std::variant<std::optional<std::string>, SqlError> NontransactionalWrites(
+    Connection& connection, const std::string& sql, std::chrono::seconds took);
 
 }  // namespace assent::adapters::mysql

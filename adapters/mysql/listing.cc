@@ -109,9 +109,9 @@ std::variant<Listing, SqlError> ListPrepared(Connection& connection) {
   return ReadListing(connection, connection.Query(kXaRecover));
 }
 
-std::variant<Listing, SqlError> ListAndProve(Connection& connection) {
-  std::vector<std::string> questions = {kXaRecover, ExecutedQuestion(connection.facts().flavour)};
-  for (std::string& question : PrimaryQuestions(connection.facts())) {
+std::variant<Listing, SqlError> ListAndCheckPrimary(Connection& connection) {
+  std::vector<std::string> questions = {kXaRecover, ExecutedGtidsQuery(connection.facts().flavour)};
+  for (std::string& question : PrimaryQueries(connection.facts())) {
     questions.push_back(std::move(question));
   }
   auto answers = connection.QueryEach(questions);
@@ -146,7 +146,7 @@ Status WhyNotListed(const SqlError& error, const std::string& user) {
   return Unavailable("XA RECOVER: " + TextOf(error));
 }
 
-Status Proven(const Why& why_not_primary) {
+Status RequirePrimary(const Why& why_not_primary) {
   if (const auto* error = std::get_if<SqlError>(&why_not_primary)) {
     return Unavailable("checking whether this is the primary: " + TextOf(*error));
   }

@@ -21,14 +21,14 @@ struct Listing {
   // Describes a promoted branch whose gid is unknown. Any unlisted gid may be that branch.
   std::string unidentified;
   std::vector<std::string> trials;  // In the format of adapters/common/trial.h.
-  // ---- Set only by ListAndProve ----
+  // ---- Set only by ListAndCheckPrimary ----
   std::string executed;  // From ExecutedGtidsQuery; includes the GTIDs of these branches.
   Why why_not_primary;
 };
 
 std::variant<Listing, SqlError> ListPrepared(Connection& connection);
 // Runs ListPrepared and then WhyNotPrimary, in one round trip unless a branch is promoted.
-std::variant<Listing, SqlError> ListAndProve(Connection& connection);
+std::variant<Listing, SqlError> ListAndCheckPrimary(Connection& connection);
 
 // The gid in a row of XA RECOVER, or nullopt if it is not known to be one of Assent's.
 std::optional<Gid> GidOfListed(const Row& row, const ConnectOptions& options);
@@ -36,6 +36,6 @@ std::optional<Gid> GidOfListed(const Row& row, const ConnectOptions& options);
 // The status for a listing that failed.
 Status WhyNotListed(const SqlError& error, const std::string& user);
 // UNAVAILABLE unless the checks found a writable primary.
-Status Proven(const Why& why_not_primary);
+Status RequirePrimary(const Why& why_not_primary);
 
 }  // namespace assent::adapters::mysql

@@ -72,7 +72,7 @@ std::string LockWaitsOfMysql() {
       "w.event", "");
 }
 
-Status Told(const SqlError& error, const std::string& user) {
+Status LockWaitStatus(const SqlError& error, const std::string& user) {
   if (error.number == kErSpecificAccessDenied) {
     return PermissionDenied("GRANT PROCESS ON *.* TO the user \"" + user + "\"");
   }
@@ -84,10 +84,10 @@ Status Told(const SqlError& error, const std::string& user) {
 
 // The servers report transactions from a cache, which they refresh only after it has not been read
 // for 0.1 s. The cache contains the statement that refreshed it, if that runs in a transaction.
-Result<std::vector<Row>> Ask(Connection& connection, const std::string& user) {
+Result<std::vector<Row>> QueryLockWaits(Connection& connection, const std::string& user) {
   const bool mariadb = connection.facts().flavour == Flavour::kMariadb;
   if (auto error = connection.Run("START TRANSACTION WITH CONSISTENT SNAPSHOT")) {
-    return Told(*error, user);
+    return LockWaitStatus(*error, user);
   }
   const auto now = std::chrono::steady_clock::now().time_since_epoch().count();
   const std::string own = "SELECT trx_query, " + std::to_string(now) +
@@ -96,8 +96,9 @@ Result<std::vector<Row>> Ask(Connection& connection, const std::string& user) {
   auto answers = connection.QueryEach({mariadb ? "SELECT 1" : "SELECT @@performance_schema", own,
                                        mariadb ? LockWaitsOfMariadb() : LockWaitsOfMysql()});
   const auto ended = connection.Run("COMMIT");
-  if (const auto* error = std::get_if<SqlError>(&answers.back())) return Told(*error, user);
-  if (ended) return Told(*ended, user);
+  if (const auto* error = std::get_if<SqlError>(&answers.back()))
+    return LockWaitStatus(*error, user);
+  if (ended) return LockWaitStatus(*ended, user);
   if (std::get<std::vector<Row>>(answers[0]).at(0)[0] != "1") {
     return FailedPrecondition("start the server with performance_schema=ON");
   }
@@ -111,7 +112,7 @@ Result<std::vector<Row>> Ask(Connection& connection, const std::string& user) {
 }
 
 // Whether this particular wait still exists. MySQL only.
-std::variant<bool, SqlError> Lasts(Connection& connection, const LockWait& wait) {
+std::variant<bool, SqlError> IsStillWaiting(Connection& connection, const LockWait& wait) {
   const size_t end = wait.wait.rfind('/');
   const std::string lock = wait.wait.substr(0, end);
   const std::string request =
@@ -130,7 +131,7 @@ std::variant<bool, SqlError> Lasts(Connection& connection, const LockWait& wait)
 
 Result<std::vector<LockWait>> ReadLockWaits(Connection& connection, const std::string& user,
                                             DetachedHolders* detached) {
-  Result<std::vector<Row>> rows = Ask(connection, user);
+  Result<std::vector<Row>> rows = QueryLockWaits(connection, user);
   if (!rows.ok()) return rows.status();
   if (detached != nullptr) {
     std::set<std::string> transactions;
@@ -139,7 +140,7 @@ Result<std::vector<LockWait>> ReadLockWaits(Connection& connection, const std::s
     }
     // If the server refuses, only these holders stay unknown.
     const auto error = detached->Update(connection, transactions);
-    if (error && connection.lost()) return Told(*error, user);
+    if (error && connection.lost()) return LockWaitStatus(*error, user);
   }
   // The id of a row lock names tablespace, page and record, so it has more parts than a table
   // lock's.
@@ -157,7 +158,7 @@ Result<std::vector<LockWait>> ReadLockWaits(Connection& connection, const std::s
     waits.push_back(std::move(wait));
   }
   auto metadata = ReadMetadataWaits(connection);
-  if (const auto* error = std::get_if<SqlError>(&metadata)) return Told(*error, user);
+  if (const auto* error = std::get_if<SqlError>(&metadata)) return LockWaitStatus(*error, user);
   for (LockWait& wait : std::get<std::vector<LockWait>>(metadata)) {
     if (waits.size() < FinishSession::kLockWaitsMax) waits.push_back(std::move(wait));
   }
@@ -168,15 +169,15 @@ Status EndLockWait(Connection& connection, const LockWait& wait, const std::stri
   const bool mariadb = connection.facts().flavour == Flavour::kMariadb;
   if (!mariadb) {
     // MySQL identifies a statement only by its session, which may have moved on to another.
-    const auto lasts = Lasts(connection, wait);
-    if (const auto* error = std::get_if<SqlError>(&lasts)) return Told(*error, user);
+    const auto lasts = IsStillWaiting(connection, wait);
+    if (const auto* error = std::get_if<SqlError>(&lasts)) return LockWaitStatus(*error, user);
     if (!std::get<bool>(lasts)) return Ok();
   }
   const std::string id = mariadb ? wait.wait.substr(wait.wait.rfind('/') + 1) : wait.session;
   const auto error = KillOrCallRds(connection, mariadb ? KillTarget::kQueryId : KillTarget::kQuery,
                                    std::strtoull(id.c_str(), nullptr, 10));
   if (!error || error->number == kErNoSuchThread || error->number == kErNoSuchQuery) return Ok();
-  if (error->number != kErKillDenied) return Told(*error, user);
+  if (error->number != kErKillDenied) return LockWaitStatus(*error, user);
   const std::string privilege = mariadb ? "CONNECTION ADMIN" : "CONNECTION_ADMIN";
   const std::string procedure = mariadb ? "rds_kill_query_id" : "rds_kill_query";
   return PermissionDenied("GRANT " + privilege + " ON *.* TO the user \"" + user +

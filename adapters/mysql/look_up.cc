@@ -21,7 +21,8 @@ std::optional<uint64_t> ParseConnectionId(const std::string& text) {
 }
 
 // Why the session that prepared the branch could not be closed before the branch is ended.
-std::optional<PrepareAnswer> WhySessionUnknown(const AppHeldBranch& branch, const Look& look,
+std::optional<PrepareAnswer> WhySessionUnknown(const AppHeldBranch& branch,
+                                               const LookupListing& look,
                                                const ServerFacts& facts) {
   if (!ParseConnectionId(branch.connection_id)) {
     return VoteNo(Cause::kMisuse,
@@ -51,7 +52,8 @@ std::optional<PrepareAnswer> WhySessionUnknown(const AppHeldBranch& branch, cons
 
 }  // namespace
 
-PrepareAnswer VoteOf(const AppHeldBranch& branch, const Look& look, const ServerFacts& facts) {
+PrepareAnswer VoteOf(const AppHeldBranch& branch, const LookupListing& look,
+                     const ServerFacts& facts) {
   if (!IsOurs(branch.gid, look.cluster, look.resource)) {
     return VoteNo(Cause::kMisuse, ToString(branch.gid) + " is not a branch of cluster " +
                                       look.cluster + ", resource " + look.resource);

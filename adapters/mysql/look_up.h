@@ -11,7 +11,7 @@
 namespace assent::adapters::mysql {
 
 // One listing, shared by all branches of a lookup.
-struct Look {
+struct LookupListing {
   std::string cluster;
   std::string resource;
   Evidence server;            // "id=<identity> gtid=0-4-17"
@@ -20,7 +20,8 @@ struct Look {
   std::unordered_map<Gtrid, std::vector<Gid>> listed;
 };
 
-PrepareAnswer VoteOf(const AppHeldBranch& branch, const Look& look, const ServerFacts& facts);
+PrepareAnswer VoteOf(const AppHeldBranch& branch, const LookupListing& look,
+                     const ServerFacts& facts);
 
 // The holder suffix (" app=holds"), with the session if it is known and relevant. Appended to the
 // server's name, it forms the evidence of a vote.

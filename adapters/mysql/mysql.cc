@@ -103,7 +103,7 @@ class MysqlResourceManager final : public ResourceManager {
   }
 
   Result<Examination> Examine() override {
-    const ConnectOptions limited = OfOneStep();
+    const ConnectOptions limited = WithExamineTimeouts();
     auto opened = Connection::Open(limited, Purpose::kFinish);
     std::optional<WorkError> refused;
     if (auto* error = std::get_if<WorkError>(&opened); error && mysql::IsDatabaseRefused(*error)) {
@@ -137,7 +137,7 @@ class MysqlResourceManager final : public ResourceManager {
               "resource \"" +
               options_.resource + "\" in the agent's configuration, and restart the agent"};
     }
-    auto opened = Connection::Open(OfOneStep(), Purpose::kFinish);
+    auto opened = Connection::Open(WithExamineTimeouts(), Purpose::kFinish);
     if (auto* error = std::get_if<WorkError>(&opened)) return ToStatus(*error);
     return mysql::InitWitnesses(*std::get<std::unique_ptr<Connection>>(opened), options_);
   }
@@ -159,7 +159,7 @@ class MysqlResourceManager final : public ResourceManager {
 
  private:
   // Short timeouts, for calls on which an operator waits.
-  ConnectOptions OfOneStep() const {
+  ConnectOptions WithExamineTimeouts() const {
     ConnectOptions limited = options_;
     limited.connect_timeout = limited.finish_timeout = limited.examine_timeout;
     return limited;

@@ -33,10 +33,10 @@ bool IsPreparedIn(const Listing& listing, const Gid& gid, const std::string& loc
 
 // Only on a primary: on a replica, Exists could take an XID that the applier needs.
 Result<Listing> SessionFinder::Prepared() {
-  auto answer = ListAndProve(connection_);
+  auto answer = ListAndCheckPrimary(connection_);
   if (auto* error = std::get_if<SqlError>(&answer)) return WhyNotListed(*error, options_.user);
   auto& listing = std::get<Listing>(answer);
-  if (Status primary = Proven(listing.why_not_primary); !primary.ok()) return primary;
+  if (Status primary = RequirePrimary(listing.why_not_primary); !primary.ok()) return primary;
   std::ranges::sort(listing.gids);
   return std::move(listing);
 }
@@ -105,7 +105,7 @@ Result<std::map<Gid, std::string>> SessionFinder::ShownBranches(
 Result<bool> SessionFinder::Exists(const Gid& gid, const std::string& name) {
   const std::string lock = "'assent.find." + options_.resource + "'";
   const auto taken = connection_
-                         .QueryEach({"SET SESSION " + SilenceAssignments(connection_.facts()),
+                         .QueryEach({"SET SESSION " + IdleTimeoutAssignments(connection_.facts()),
                                      "SELECT GET_LOCK(" + lock + ", 2)"})
                          .back();
   if (const auto* error = std::get_if<SqlError>(&taken)) return Unavailable(TextOf(*error));

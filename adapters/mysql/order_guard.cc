@@ -44,7 +44,7 @@ Result<bool> InnodbOrderGuard::IsInstalled() {
 }
 
 Status InnodbOrderGuard::Install() {
-  if (Status primary = Proven(WhyNotPrimary(*connection_)); !primary.ok()) return primary;
+  if (Status primary = RequirePrimary(WhyNotPrimary(*connection_)); !primary.ok()) return primary;
   const std::string sql = Concat({"CREATE TABLE IF NOT EXISTS ", kInnodbOrderTable,
                                   " (gid VARBINARY(200) PRIMARY KEY, ", kGuardMissing,
                                   " BIGINT UNSIGNED NOT NULL) ENGINE=InnoDB"});
@@ -60,7 +60,7 @@ Status InnodbOrderGuard::Renew() {
   constexpr std::chrono::milliseconds kPeriod{200};
   if (SystemClock().Now() < renew_at_) return Ok();
   renew_at_ = SystemClock().Now() + kPeriod;
-  Status status = Proven(WhyNotPrimary(*connection_));
+  Status status = RequirePrimary(WhyNotPrimary(*connection_));
   if (status.ok() && !held_) status = Acquire();
   if (!status.ok() || !held_) return status;
   status = DeleteCommittedRows();

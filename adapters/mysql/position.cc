@@ -39,7 +39,7 @@ constexpr char kMariadbLogEnd[] =
 }  // namespace
 
 Result<std::string> ReadPosition(Connection& connection) {
-  if (Status primary = Proven(WhyNotPrimary(connection)); !primary.ok()) return primary;
+  if (Status primary = RequirePrimary(WhyNotPrimary(connection)); !primary.ok()) return primary;
   const bool mariadb = connection.facts().flavour == Flavour::kMariadb;
   // Every user may read these variables, but the file name needs a privilege.
   auto gtids = connection.Query(std::string("SELECT @@global.log_bin, @@global.") +

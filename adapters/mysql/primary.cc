@@ -34,7 +34,7 @@ bool IsPrimary(const Why& why) {
   return reason != nullptr && !reason->has_value();
 }
 
-std::vector<std::string> PrimaryQuestions(const ServerFacts& facts) {
+std::vector<std::string> PrimaryQueries(const ServerFacts& facts) {
   // This count needs no privilege, but omits replication that receives events without applying
   // them.
   const std::string running = facts.flavour == Flavour::kMariadb
@@ -73,12 +73,12 @@ Why WhyNotPrimaryBy(const ServerFacts& facts,
 
 Why WhyNotPrimary(Connection& connection) {
   return WhyNotPrimaryBy(connection.facts(),
-                         connection.QueryEach(PrimaryQuestions(connection.facts())));
+                         connection.QueryEach(PrimaryQueries(connection.facts())));
 }
 
 Why WhyNotPrimaryForWork(Connection& connection) {
   std::vector<std::variant<std::vector<Row>, SqlError>> answers;
-  for (const std::string& question : PrimaryQuestions(connection.facts())) {
+  for (const std::string& question : PrimaryQueries(connection.facts())) {
     answers.push_back(connection.Query(question));
     if (std::holds_alternative<SqlError>(answers.back())) break;
   }

@@ -26,7 +26,7 @@ bool IsPrimary(const Why& why);
 
 // The queries, to be sent in this order at the end of a Connection::QueryEach: the last one fails
 // for users without the privilege to see replication.
-std::vector<std::string> PrimaryQuestions(const ServerFacts& facts);
+std::vector<std::string> PrimaryQueries(const ServerFacts& facts);
 // Interprets their results, which are fewer than the queries if one failed. Pure.
 Why WhyNotPrimaryBy(const ServerFacts& facts,
                     const std::vector<std::variant<std::vector<Row>, SqlError>>& answers);

@@ -254,7 +254,7 @@ Result<ProbeReport> RunProbe(Connection& connection, IdentityReader& identity,
                                .transient = true});
   }
   if (connection.facts().flavour == Flavour::kMysql) {  // MariaDB shows it to every user.
-    auto status = connection.Query(PrimaryQuestions(connection.facts()).back());
+    auto status = connection.Query(PrimaryQueries(connection.facts()).back());
     if (const auto* error = std::get_if<SqlError>(&status)) {
       if (connection.lost()) return Lost("SHOW REPLICA STATUS", *error);
       report.findings.push_back(

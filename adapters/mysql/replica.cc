@@ -17,15 +17,15 @@ namespace {
 
 // Each query returns whether the server is read-only, its position, and its history. These
 // variables need no privilege; MariaDB's are in "GTID System Variables" of its documentation.
-struct GtidQuestion {
+struct GtidQuery {
   const char* of_mariadb;
   const char* of_mysql;
 };
-constexpr GtidQuestion kAskApplied{
+constexpr GtidQuery kAskApplied{
     .of_mariadb = "SELECT @@global.read_only, @@global.gtid_slave_pos, ''",
     .of_mysql = "SELECT @@global.read_only, @@global.gtid_executed, ''"};
 // A server that no longer assigns GTIDs may still show old ones, which would never advance.
-constexpr GtidQuestion kAskLogged{
+constexpr GtidQuery kAskLogged{
     .of_mariadb =
         "SELECT @@global.read_only, IF(@@global.log_bin, @@global.gtid_binlog_pos, ''),"
         " CONCAT(@@global.gtid_binlog_state, ',', @@global.gtid_slave_pos)",
@@ -36,32 +36,33 @@ constexpr GtidQuestion kAskLogged{
 // Reads one server's position, on a persistent session.
 class GtidReader {
  public:
-  struct Told {
+  struct GtidSample {
     bool read_only = false;
-    LogPlace place;
+    LogPosition place;
   };
 
-  GtidReader(ConnectOptions options, GtidQuestion question)
-      : options_(std::move(options)), question_(question) {
-    options_.connect_timeout = options_.finish_timeout = kReplicaPatience;
+  GtidReader(ConnectOptions options, GtidQuery question)
+      : options_(std::move(options)), query_(question) {
+    options_.connect_timeout = options_.finish_timeout = kReplicaTimeout;
   }
 
-  std::variant<Told, WorkError> Read() {
+  std::variant<GtidSample, WorkError> Read() {
     if (connection_ == nullptr) {
       auto opened = Connection::Open(options_, Purpose::kFinish);
       if (auto* error = std::get_if<WorkError>(&opened)) return std::move(*error);
       connection_ = std::get<std::unique_ptr<Connection>>(std::move(opened));
       flavour_ = connection_->facts().flavour;
     }
-    const auto answer = connection_->Query(flavour_ == Flavour::kMariadb ? question_.of_mariadb
-                                                                         : question_.of_mysql);
+    const auto answer =
+        connection_->Query(flavour_ == Flavour::kMariadb ? query_.of_mariadb : query_.of_mysql);
     if (const auto* error = std::get_if<SqlError>(&answer)) {
       Close();
       return ToWorkError(*error, "reading GTIDs");
     }
     const Row& row = std::get<std::vector<Row>>(answer).at(0);
-    Told told{.read_only = !IsOff(row.at(0).value_or("")),
-              .place = {.position = row.at(1).value_or(""), .history = row.at(2).value_or("")}};
+    GtidSample told{
+        .read_only = !IsOff(row.at(0).value_or("")),
+        .place = {.position = row.at(1).value_or(""), .history = row.at(2).value_or("")}};
     std::erase(told.place.position, '\n');  // MySQL breaks long sets of GTIDs into lines.
     return told;
   }
@@ -71,7 +72,7 @@ class GtidReader {
 
  private:
   ConnectOptions options_;
-  const GtidQuestion question_;
+  const GtidQuery query_;
   std::unique_ptr<Connection> connection_;
   Flavour flavour_ = Flavour::kMysql;
 };
@@ -82,7 +83,7 @@ class MysqlReplica final : public Replica {
       : options_(std::move(replica)),
         primary_(std::move(primary), kAskLogged),
         replica_(options_, kAskApplied) {
-    options_.connect_timeout = kReplicaPatience;
+    options_.connect_timeout = kReplicaTimeout;
     // No vote on a replica has evidence. Without a configured identity, a session would look for
     // the identity table, and might create it on the replica.
     options_.identity = "replica";
@@ -101,44 +102,48 @@ class MysqlReplica final : public Replica {
     return MakeMysql(options_)->TakeSnapshot(limit, /*of_primary=*/false);
   }
 
-  std::variant<LogPlace, Hindrance> Replayed() override {
+  std::variant<LogPosition, ReplicaProblem> Replayed() override {
     auto read = replica_.Read();
-    if (const auto* error = std::get_if<WorkError>(&read)) return ReplicaHindrance(*error);
-    auto& told = std::get<GtidReader::Told>(read);
+    if (const auto* error = std::get_if<WorkError>(&read)) return ProblemOfReplica(*error);
+    auto& told = std::get<GtidReader::GtidSample>(read);
     if (told.read_only) return std::move(told.place);
     replica_.Close();
-    return Hindrance{.needs_person = true,
-                     .found = "it is writable, so it may have diverged from the primary",
-                     .remedy =
-                         "set read_only = 1 there if it is a replica of the resource's primary, or "
-                         "remove it from `replicas`"};
+    return ReplicaProblem{
+        .needs_operator = true,
+        .found = "it is writable, so it may have diverged from the primary",
+        .remedy =
+            "set read_only = 1 there if it is a replica of the resource's primary, or "
+            "remove it from `replicas`"};
   }
 
-  std::variant<LogPlace, Hindrance> Written() override {
+  std::variant<LogPosition, ReplicaProblem> Written() override {
     auto read = primary_.Read();
-    if (const auto* error = std::get_if<WorkError>(&read)) return PrimaryHindrance(*error);
-    auto& told = std::get<GtidReader::Told>(read);
+    if (const auto* error = std::get_if<WorkError>(&read)) return ProblemOfPrimary(*error);
+    auto& told = std::get<GtidReader::GtidSample>(read);
     if (told.read_only) {  // After a switchover it may lag itself.
       primary_.Close();
-      return PrimaryHindrance({.cause = Cause::kNotPrimary, .detail = "it is read-only"});
+      return ProblemOfPrimary({.cause = Cause::kNotPrimary, .detail = "it is read-only"});
     }
     if (!told.place.position.empty()) return std::move(told.place);
-    return Hindrance{.found = "the primary has no GTIDs, which are needed to measure replica lag",
-                     .remedy =
-                         "enable log_bin on the primary, and on MySQL set gtid_mode = ON; replicas "
-                         "are used after its next write"};
+    return ReplicaProblem{
+        .found = "the primary has no GTIDs, which are needed to measure replica lag",
+        .remedy =
+            "enable log_bin on the primary, and on MySQL set gtid_mode = ON; replicas "
+            "are used after its next write"};
   }
 
-  std::optional<Hindrance> WhyStranger(const LogPlace& replayed, const LogPlace& written) override {
+  std::optional<ReplicaProblem> WhyNotReplica(const LogPosition& replayed,
+                                              const LogPosition& written) override {
     if (replica_.flavour() == primary_.flavour() &&
-        StemsFrom(primary_.flavour(), replayed.position, written.position, written.history)) {
+        IsReplicatedFrom(primary_.flavour(), replayed.position, written.position,
+                         written.history)) {
       return std::nullopt;
     }
     primary_.Close();
     replica_.Close();
     constexpr size_t kShownMax = 200;
-    return Hindrance{
-        .needs_person = true,
+    return ReplicaProblem{
+        .needs_operator = true,
         .found = "it has replicated nothing, or from another server: its GTIDs are '" +
                  replayed.position.substr(0, kShownMax) + "', the primary's are '" +
                  written.position.substr(0, kShownMax) + "'",

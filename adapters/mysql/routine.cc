@@ -20,7 +20,7 @@ namespace {
 // successful statement, and kEnded if nothing failed.
 constexpr std::string_view kBegan = "b";
 constexpr std::string_view kEnded = ".";
-constexpr size_t kToldBytesMax = 512;
+constexpr size_t kProgressBytesMax = 512;
 
 // The slow query log shows only the compound statement, so each part is described in a comment.
 std::string CommentOn(std::string_view sql) {
@@ -37,7 +37,7 @@ std::string CommentOn(std::string_view sql) {
 std::string CompoundOf(const std::vector<std::string>& names,
                        const std::vector<Statement>& statements, size_t verbs) {
   std::string sql =
-      Concat({"BEGIN NOT ATOMIC DECLARE told VARCHAR(", std::to_string(kToldBytesMax),
+      Concat({"BEGIN NOT ATOMIC DECLARE told VARCHAR(", std::to_string(kProgressBytesMax),
               ") CHARACTER SET ascii DEFAULT ''; "
               "DECLARE EXIT HANDLER FOR SQLEXCEPTION BEGIN SELECT told; RESIGNAL; END; "
               "EXECUTE IMMEDIATE ?; SET told = '",
@@ -52,7 +52,7 @@ std::string CompoundOf(const std::vector<std::string>& names,
   return Concat({sql, kFailIfReadOnly, "; SELECT CONCAT(told, '", kEnded, "'); END"});
 }
 
-bool Suits(Connection& connection) {
+bool SupportsRoutines(Connection& connection) {
   constexpr Version kPreparesXa{10, 6, 2};  // MDEV-16708.
   if (VersionOf(connection.facts()) < kPreparesXa) return false;
   const auto answer = connection.Query(
@@ -63,10 +63,10 @@ bool Suits(Connection& connection) {
 }
 
 // Reads all results of an executed compound statement. Returns false if it failed.
-bool ReadTold(MYSQL_STMT* compound, std::optional<std::string>* told) {
+bool ReadProgressText(MYSQL_STMT* compound, std::optional<std::string>* told) {
   while (true) {
     if (mysql_stmt_field_count(compound) != 0) {
-      std::array<char, kToldBytesMax + kEnded.size()> text{};
+      std::array<char, kProgressBytesMax + kEnded.size()> text{};
       unsigned long length = 0;
       MYSQL_BIND bind{};
       bind.buffer_type = MYSQL_TYPE_STRING;
@@ -96,7 +96,7 @@ std::vector<uint64_t> CountsIn(std::string_view told) {
 std::unique_ptr<Routine> Routine::Make(Connection& connection, uint64_t number,
                                        const std::vector<Statement>& statements,
                                        const std::vector<Binding>& bindings, size_t verbs) {
-  if (!Suits(connection)) return nullptr;
+  if (!SupportsRoutines(connection)) return nullptr;
   auto routine = std::make_unique<Routine>();
   for (const Statement& statement : statements) {
     std::string name =
@@ -131,7 +131,7 @@ Progress Routine::Run(Connection& connection, std::vector<Binding>& bindings,
   MYSQL_STMT* compound = compound_.get();
   std::optional<std::string> told;
   const bool ran = mysql_stmt_bind_param(compound, binds.data()) == 0 &&
-                   mysql_stmt_execute(compound) == 0 && ReadTold(compound, &told);
+                   mysql_stmt_execute(compound) == 0 && ReadProgressText(compound, &told);
   Progress progress{.began = !told || told->starts_with(kBegan),
                     .rows_affected = CountsIn(told.value_or(""))};
   if (!ran) {

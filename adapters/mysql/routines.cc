@@ -44,10 +44,11 @@ Routine* Routines::For(Connection& connection, const std::vector<Statement>& sta
     return nullptr;
   }
   times_.erase(last_);
-  return made_.emplace(last_, Made{std::move(routine), asked_}).first->second.routine.get();
+  return made_.emplace(last_, CachedRoutine{std::move(routine), asked_})
+      .first->second.routine.get();
 }
 
-void Routines::StepWentWell() {
+void Routines::NoteStepSucceeded() {
   if (steps_left_ > 0 && --steps_left_ == 0) ++times_[last_];
 }
 

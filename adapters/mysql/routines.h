@@ -31,7 +31,7 @@ class Routines {
   Routine* For(Connection& connection, const std::vector<Statement>& statements,
                const std::vector<Binding>& bindings, size_t verbs);
   // Notes that the next statement of the work last passed to For has succeeded on its own.
-  void StepWentWell();
+  void NoteStepSucceeded();
   // Makes that work run statement by statement, until the session is reset or `times_` reaches its
   // size limit and is cleared.
   void RuleOut(Connection& connection);
@@ -41,7 +41,7 @@ class Routines {
   void Forget(Connection& connection);
 
  private:
-  struct Made {
+  struct CachedRoutine {
     std::unique_ptr<Routine> routine;
     uint64_t used = 0;  // The value of `asked_` at its last use.
   };
@@ -50,7 +50,7 @@ class Routines {
   bool MakeRoom(Connection& connection, size_t wanted);
 
   // Both are keyed by the work's SQL and parameter types.
-  std::unordered_map<std::string, Made> made_;
+  std::unordered_map<std::string, CachedRoutine> made_;
   std::unordered_map<std::string, int> times_;  // Successful runs; -1 if ruled out.
   std::string last_;
   size_t steps_left_ = 0;  // Of `last_`.

@@ -23,13 +23,13 @@ std::vector<std::string> FirstWords(std::string_view sql, size_t count) {
   return words;
 }
 
-Refusal Ends(const std::string& what) {
+Refusal TransactionControlRefusal(const std::string& what) {
   return {.why = what +
                  " would end or nest the transaction; commit and roll back through the "
                  "coordinator, and keep such statements out of distributed transactions"};
 }
 
-Refusal ReachesBeyond(const std::string& what) {
+Refusal GlobalEffectRefusal(const std::string& what) {
   return {.why = what +
                  " changes global server state and can't be rolled back; run it outside of "
                  "distributed transactions"};
@@ -46,9 +46,11 @@ std::optional<Refusal> ScreenAssignment(std::string word, Lexer* lexer) {
       if (lexer->rest().starts_with('.')) (void)next();
     }
   }
-  if (IsOneOf(word, {"GLOBAL", "PERSIST", "PERSIST_ONLY"})) return ReachesBeyond("SET " + word);
+  if (IsOneOf(word, {"GLOBAL", "PERSIST", "PERSIST_ONLY"}))
+    return GlobalEffectRefusal("SET " + word);
   if (IsOneOf(word, {"SESSION", "LOCAL"})) word = next();
-  if (word == "AUTOCOMMIT" || word == "`AUTOCOMMIT`") return Ends("SET autocommit");
+  if (word == "AUTOCOMMIT" || word == "`AUTOCOMMIT`")
+    return TransactionControlRefusal("SET autocommit");
   return std::nullopt;
 }
 
@@ -57,8 +59,8 @@ std::optional<Refusal> ScreenSet(std::string_view sql) {
   Lexer lexer(sql);
   (void)lexer.Next();  // SET
   std::string word = UpperCase(lexer.Next().text);
-  if (word == "PASSWORD") return Ends("SET PASSWORD");
-  if (word == "DEFAULT") return Ends("SET DEFAULT ROLE");
+  if (word == "PASSWORD") return TransactionControlRefusal("SET PASSWORD");
+  if (word == "DEFAULT") return TransactionControlRefusal("SET DEFAULT ROLE");
   const bool for_one_statement = word == "STATEMENT";
   if (for_one_statement) word = UpperCase(lexer.Next().text);
   if (auto refusal = ScreenAssignment(std::move(word), &lexer)) return refusal;
@@ -109,10 +111,11 @@ std::optional<Refusal> Screen(std::string_view sql) {
   if (first.empty()) return Refusal{.why = "the statement is empty"};
 
   // BEGIN ... also opens MariaDB's compound statements; none of them is needed inside a branch.
-  if (IsOneOf(first, {"BEGIN", "COMMIT", "START", "XA", "LOCK", "UNLOCK"})) return Ends(first);
+  if (IsOneOf(first, {"BEGIN", "COMMIT", "START", "XA", "LOCK", "UNLOCK"}))
+    return TransactionControlRefusal(first);
   if (first == "ROLLBACK") {
     size_t to = w[1] == "WORK" ? 2 : 1;
-    if (w[to] != "TO") return Ends(first);
+    if (w[to] != "TO") return TransactionControlRefusal(first);
     return std::nullopt;
   }
   if (IsOneOf(first, {"PREPARE", "EXECUTE", "DEALLOCATE"})) {
@@ -134,17 +137,18 @@ std::optional<Refusal> Screen(std::string_view sql) {
                             " TEMPORARY: a branch with temporary tables can't be prepared on every "
                             "database; use an ordinary table or a subquery"};
     }
-    return Ends(first + " " + w[1]);
+    return TransactionControlRefusal(first + " " + w[1]);
   }
   if (IsOneOf(first, {"ALTER", "TRUNCATE", "RENAME", "GRANT", "REVOKE", "INSTALL", "UNINSTALL",
                       "OPTIMIZE", "REPAIR", "CACHE", "IMPORT", "RESET", "FLUSH", "CHANGE"})) {
-    return Ends(first);
+    return TransactionControlRefusal(first);
   }
   if (first == "ANALYZE" && IsOneOf(w[1], {"TABLE", "LOCAL", "NO_WRITE_TO_BINLOG"})) {
-    return Ends(first + " TABLE");
+    return TransactionControlRefusal(first + " TABLE");
   }
-  if (first == "CHECK" && IsOneOf(w[1], {"TABLE", "VIEW"})) return Ends(first + " " + w[1]);
-  if (first == "LOAD" && w[1] == "INDEX") return Ends("LOAD INDEX");
+  if (first == "CHECK" && IsOneOf(w[1], {"TABLE", "VIEW"}))
+    return TransactionControlRefusal(first + " " + w[1]);
+  if (first == "LOAD" && w[1] == "INDEX") return TransactionControlRefusal("LOAD INDEX");
   return std::nullopt;
 }
 

@@ -22,7 +22,7 @@ std::string LockAssignments(const Login& login, const StartOptions& options) {
 
 }  // namespace
 
-std::string SilenceAssignments(const ServerFacts& facts, std::chrono::seconds limit) {
+std::string IdleTimeoutAssignments(const ServerFacts& facts, std::chrono::seconds limit) {
   const std::string seconds = std::to_string(limit.count());
   std::string sql = "wait_timeout=" + seconds + ", net_write_timeout=" + seconds;
   if (facts.flavour == Flavour::kMariadb) {  // In a transaction, these replace wait_timeout.
@@ -39,9 +39,10 @@ std::optional<SqlError> SessionTimeouts::Apply(Connection& connection, const Sta
   if (locks_.empty()) locks_ = LockAssignments(connection.login(), {});
   std::string locks = LockAssignments(connection.login(), options);
   const bool limited = statement_timeout.count() > 0;
-  if (locks == locks_ && limited == statement_timeout_set_ && !silence_lifted_) return std::nullopt;
+  if (locks == locks_ && limited == statement_timeout_set_ && !idle_timeout_lifted_)
+    return std::nullopt;
   std::string sql = "SET SESSION " + locks;
-  if (silence_lifted_) sql += ", " + SilenceAssignments(connection.facts());
+  if (idle_timeout_lifted_) sql += ", " + IdleTimeoutAssignments(connection.facts());
   if (limited) {
     const std::string ms = std::to_string(statement_timeout.count());
     // MySQL's setting limits only SELECT; other statements have the connection's read timeout.
@@ -51,7 +52,7 @@ std::optional<SqlError> SessionTimeouts::Apply(Connection& connection, const Sta
   if (auto error = connection.Run(sql)) return error;
   locks_ = std::move(locks);
   statement_timeout_set_ = limited;
-  silence_lifted_ = false;
+  idle_timeout_lifted_ = false;
   return std::nullopt;
 }
 
@@ -64,14 +65,14 @@ std::optional<SqlError> SessionTimeouts::LiftForPrepare(Connection& connection) 
 
 std::optional<SqlError> SessionTimeouts::LiftForStream(Connection& connection) {
   using std::chrono::seconds;
-  silence_lifted_ = true;
+  idle_timeout_lifted_ = true;
   const auto now = std::chrono::steady_clock::now();
   const auto remaining =
       std::chrono::ceil<seconds>(deadline_.value_or(now + std::chrono::hours(1)) - now);
   const bool changed = connection.tracked().changed;
   auto error = connection.Run(
-      "SET SESSION " +
-      SilenceAssignments(connection.facts(), std::max(remaining, seconds(0)) + kSilenceMax));
+      "SET SESSION " + IdleTimeoutAssignments(connection.facts(), std::max(remaining, seconds(0)) +
+                                                                      kSessionIdleTimeout));
   connection.tracked().changed = changed;  // This change needs no reset of the session.
   return error;
 }

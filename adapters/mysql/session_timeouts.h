@@ -9,11 +9,12 @@
 
 namespace assent::adapters::mysql {
 
-inline constexpr std::chrono::seconds kSilenceMax{12};
+inline constexpr std::chrono::seconds kSessionIdleTimeout{12};
 
 // Assignments with which the server ends a session, and frees its locks, when the agent has neither
 // sent nor read anything for `limit`.
-std::string SilenceAssignments(const ServerFacts& facts, std::chrono::seconds limit = kSilenceMax);
+std::string IdleTimeoutAssignments(const ServerFacts& facts,
+                                   std::chrono::seconds limit = kSessionIdleTimeout);
 
 // Valid until the session is reset. Not thread-safe.
 class SessionTimeouts {
@@ -30,7 +31,7 @@ class SessionTimeouts {
   std::string locks_;  // The assignments in force; empty: the values of the login.
   bool statement_timeout_set_ = false;
   std::optional<std::chrono::steady_clock::time_point> deadline_;  // Of the branch.
-  bool silence_lifted_ = false;
+  bool idle_timeout_lifted_ = false;
 };
 
 }  // namespace assent::adapters::mysql

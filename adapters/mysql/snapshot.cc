@@ -73,7 +73,7 @@ std::variant<std::unique_ptr<Snapshot>, WorkError> TakeSnapshot(const ConnectOpt
   auto connection = std::get<std::unique_ptr<Connection>>(std::move(opened));
   for (const std::string& step :
        {LimitStatements(*connection, options.finish_timeout) + ", " +
-            SilenceAssignments(connection->facts()),
+            IdleTimeoutAssignments(connection->facts()),
         // At other levels there is no snapshot, and each query would see later commits.
         std::string("SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ, READ ONLY"),
         std::string("START TRANSACTION WITH CONSISTENT SNAPSHOT, READ ONLY")}) {

@@ -63,8 +63,8 @@ class MysqlSqlSession final : public SqlSession {
     if (const auto* failure = std::get_if<StatementFailure>(&answer)) {
       return Described(failure->error, "the statement failed");
     }
-    result.rows_affected = std::get<Ran>(answer).rows_affected;
-    result.more_results = std::move(std::get<Ran>(answer).more_results);
+    result.rows_affected = std::get<StatementSuccess>(answer).rows_affected;
+    result.more_results = std::move(std::get<StatementSuccess>(answer).more_results);
     return result;
   }
 

@@ -100,7 +100,7 @@ class Run {
         parameters_(parameters),
         delivery_(sink, stop) {}
 
-  std::variant<Ran, StatementFailure> ToItsEnd() {
+  std::variant<StatementSuccess, StatementFailure> RunToCompletion() {
     const bool changed_before = connection_.tracked().changed;
     const bool gives_values = IsQuery(verb_) || returning_ || verb_ == "CALL";
     if (parameters_.empty() && !gives_values) {
@@ -123,10 +123,10 @@ class Run {
       return StatementFailure{
           .error = std::move(error_), .took_effect = took_effect, .unprepared = unprepared_};
     }
-    Ran ran{.rows_affected = affected_,
-            .wanted = delivery_.wanted(),
-            .more_results = delivery_.more().TakeAll(),
-            .too_large = delivery_.more().too_large()};
+    StatementSuccess ran{.rows_affected = affected_,
+                         .wanted = delivery_.wanted(),
+                         .more_results = delivery_.more().TakeAll(),
+                         .too_large = delivery_.more().too_large()};
     if (gave_rows_) ran.rows_affected = returning_ ? delivery_.rows() : 0;
     return ran;
   }
@@ -322,10 +322,12 @@ bool OnlyChanges(std::string_view sql) {
   return ChangesRows(FirstWord(sql)) && !Mentions(sql, "returning");
 }
 
-std::variant<Ran, StatementFailure> RunStatement(Connection& connection, const std::string& sql,
-                                                 const std::vector<Value>& parameters,
-                                                 RowSink& sink, const std::function<void()>& stop) {
-  return Run(connection, sql, parameters, sink, stop).ToItsEnd();
+std::variant<StatementSuccess, StatementFailure> RunStatement(Connection& connection,
+                                                              const std::string& sql,
+                                                              const std::vector<Value>& parameters,
+                                                              RowSink& sink,
+                                                              const std::function<void()>& stop) {
+  return Run(connection, sql, parameters, sink, stop).RunToCompletion();
 }
 
 }  // namespace assent::adapters::mysql

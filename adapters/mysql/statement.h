@@ -21,7 +21,7 @@ struct StatementFailure {
   bool unprepared = false;  // The server refused to prepare it, so nothing ran.
 };
 
-struct Ran {
+struct StatementSuccess {
   uint64_t rows_affected = 0;
   bool wanted = true;  // The sink accepted all rows.
   std::vector<ResultSet> more_results{};
@@ -38,8 +38,10 @@ bool OnlyChanges(std::string_view sql);
 // first result goes to `sink`; further ones (of CALL) are returned.
 //
 // `stop` is called when the sink rejects further rows; rows that still arrive are dropped.
-std::variant<Ran, StatementFailure> RunStatement(Connection& connection, const std::string& sql,
-                                                 const std::vector<Value>& parameters,
-                                                 RowSink& sink, const std::function<void()>& stop);
+std::variant<StatementSuccess, StatementFailure> RunStatement(Connection& connection,
+                                                              const std::string& sql,
+                                                              const std::vector<Value>& parameters,
+                                                              RowSink& sink,
+                                                              const std::function<void()>& stop);
 
 }  // namespace assent::adapters::mysql

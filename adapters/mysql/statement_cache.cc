@@ -17,10 +17,10 @@ PreparedStatement StatementCache::Take(const std::string& key) {
   return statement;
 }
 
-void StatementCache::Keep(std::string key, PreparedStatement statement, bool may_be_the_only_time) {
+void StatementCache::Keep(std::string key, PreparedStatement statement, bool may_not_recur) {
   if (key.size() > kKeyBytesMax) return;
   if (entries_.size() == room_) entries_.erase(entries_.begin());
-  entries_.emplace(may_be_the_only_time ? entries_.begin() : entries_.end(), std::move(key),
+  entries_.emplace(may_not_recur ? entries_.begin() : entries_.end(), std::move(key),
                    std::move(statement));
 }
 

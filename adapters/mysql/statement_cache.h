@@ -30,7 +30,7 @@ class StatementCache {
   // Inserts the statement as the most recently used, and evicts the least recently used. One that
   // may never recur, because its values are literals, is first in line for eviction until it does.
   // Keys above kKeyBytesMax are not cached.
-  void Keep(std::string key, PreparedStatement statement, bool may_be_the_only_time);
+  void Keep(std::string key, PreparedStatement statement, bool may_not_recur);
   void Clear() { entries_.clear(); }
   // Reserves `count` of kCountMax for statements that are prepared outside the cache.
   void SetAside(size_t count);

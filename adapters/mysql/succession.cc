@@ -58,7 +58,7 @@ bool Succession::MayHaveReplica(Connection& connection) {
 std::variant<std::optional<std::string>, SqlError> Succession::WhyNot(Connection& connection) {
   const std::string& here = connection.facts().server_uuid;
   std::string before, wanted;
-  std::deque<Noted> prepared;
+  std::deque<PreparedGtid> prepared;
   {
     MutexLock lock(mutex_);
     if (uuid_ == here) return std::nullopt;
@@ -66,9 +66,9 @@ std::variant<std::optional<std::string>, SqlError> Succession::WhyNot(Connection
     wanted = executed_;
     prepared = prepared_;
   }
-  for (const Noted& one : prepared) wanted += "," + one.gtid;
+  for (const PreparedGtid& one : prepared) wanted += "," + one.gtid;
   // For the first server, `wanted` is empty.
-  auto asked = connection.Query(ExecutedQuestion(Flavour::kMysql) + ", GTID_SUBTRACT('" + wanted +
+  auto asked = connection.Query(ExecutedGtidsQuery(Flavour::kMysql) + ", GTID_SUBTRACT('" + wanted +
                                 "', @@global.gtid_executed)");
   if (auto* error = std::get_if<SqlError>(&asked)) return std::move(*error);
   const Row& row = std::get<std::vector<Row>>(asked).at(0);
@@ -80,7 +80,7 @@ std::variant<std::optional<std::string>, SqlError> Succession::WhyNot(Connection
     constexpr size_t kNamedMax = 5;
     std::string branches;
     size_t count = 0;
-    for (const Noted& one : prepared) {
+    for (const PreparedGtid& one : prepared) {
       if (InExecuted(one.gtid, missing) != Received::kYes || ++count > kNamedMax) continue;
       branches += (branches.empty() ? "" : ", ") + ToString(one.gid);
     }

@@ -47,7 +47,7 @@ class Succession {
   bool HasFollowed(const std::string& uuid, const std::string& before) const EXCLUDES(mutex_);
 
  private:
-  struct Noted {
+  struct PreparedGtid {
     std::string gtid;
     Gid gid;
   };
@@ -56,7 +56,8 @@ class Succession {
   std::string uuid_ GUARDED_BY(mutex_);  // The current server; empty on MariaDB or if unknown.
   // The GTID set that a successor must have; empty if the server assigns no GTIDs.
   std::string executed_ GUARDED_BY(mutex_);
-  std::deque<Noted> prepared_ GUARDED_BY(mutex_);  // Also required of a successor. Oldest first.
+  std::deque<PreparedGtid> prepared_
+      GUARDED_BY(mutex_);  // Also required of a successor. Oldest first.
   std::vector<std::string> predecessors_ GUARDED_BY(mutex_);
   std::string replicated_uuid_ GUARDED_BY(mutex_);  // The last server that was seen with a replica.
 };

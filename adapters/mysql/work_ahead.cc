@@ -53,7 +53,7 @@ void MysqlWorkSession::Announce(const std::vector<Statement>& statements, bool p
   announced_ = {.statements = &statements, .prepare = prepare};
 }
 
-bool MysqlWorkSession::MayGoAhead(const Announced& work, const StartOptions& options) const {
+bool MysqlWorkSession::MaySendAhead(const Announced& work, const StartOptions& options) const {
   const auto searches = [](const Statement& one) {
     return ScreenFullText(one.sql).has_value() || SpatialReads(one.sql).has_relation();
   };
@@ -86,7 +86,7 @@ std::optional<WorkError> MysqlWorkSession::StartAhead(const Announced& work,
   if (no_room) shared_->quota.Exhausted();
   if (!progress.began) {
     if (!no_room) return StartFailed(progress.error.value_or(Interrupted()));
-    StopKeeping();
+    DisableStatementCache();
     return std::nullopt;
   }
   for (const Statement& statement : *work.statements) leftovers_.NoteStatement(statement.sql);
@@ -102,9 +102,9 @@ std::optional<WorkError> MysqlWorkSession::StartAhead(const Announced& work,
     // non-transactional write. XA START fails unless these statements have ended it.
     (void)connection_->Run("XA END " + LiteralOf());
     (void)connection_->Run("XA ROLLBACK " + LiteralOf());
-    const bool repeatable = !RefuseIfNotTakenBack("", ahead.begun);
+    const bool repeatable = !RefuseNontransactionalWrites("", ahead.begun);
     if (!repeatable || NeedsPreparing(error)) routines_.RuleOut(*connection_);
-    if (no_room) StopKeeping();
+    if (no_room) DisableStatementCache();
     leftovers_.AfterBranch(*connection_);
     return repeatable ? ReadySession(options) : StartFailed(error);
   }
@@ -122,21 +122,21 @@ std::variant<ResultSet, WorkError> MysqlWorkSession::ExecuteAhead(Ahead& ahead,
   }
   // The tracked session state covers all the statements, so it is checked with the last.
   if (ahead.answered == ahead.statements && !progress.error) {
-    if (auto error = LookAfterPrepared(sql, ahead.begun)) return *std::move(error);
+    if (auto error = CheckPreparedEffects(sql, ahead.begun)) return *std::move(error);
   }
   return ResultSet{.rows_affected = progress.rows_affected[number]};
 }
 
-std::optional<WorkError> MysqlWorkSession::LookAfterPrepared(
+std::optional<WorkError> MysqlWorkSession::CheckPreparedEffects(
     const std::string& sql, std::chrono::steady_clock::time_point begun) {
-  if (!connection_->tracked().may_write_for_good) return std::nullopt;
+  if (!connection_->tracked().may_write_nontransactional) return std::nullopt;
   // The work now uses a non-transactional table, which it did not when its routine was created.
   // Only a rollback reveals whether it wrote there, and a prepared branch has no savepoints.
   if (auto error = connection_->Run("XA ROLLBACK " + LiteralOf())) {
     connection_->MarkLost();
     return StatementFailed(sql, ToWorkError(*error, "after the statement"), true);
   }
-  const std::optional<WorkError> error = RefuseIfNotTakenBack(sql, begun);
+  const std::optional<WorkError> error = RefuseNontransactionalWrites(sql, begun);
   routines_.RuleOut(*connection_);
   // The caller assumes that the branch is open, and will roll it back.
   if (connection_->Run("XA START " + LiteralOf())) connection_->MarkLost();

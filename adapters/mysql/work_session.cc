@@ -19,8 +19,8 @@
 namespace assent::adapters::mysql {
 namespace {
 
-constexpr char kKeep[] = "SAVEPOINT assent_keep";
-constexpr char kBackToKept[] = "ROLLBACK TO SAVEPOINT assent_keep";
+constexpr char kSetKeepSavepoint[] = "SAVEPOINT assent_keep";
+constexpr char kRollBackToKeepSavepoint[] = "ROLLBACK TO SAVEPOINT assent_keep";
 
 WorkError Misuse(std::string detail) {
   return {.cause = Cause::kMisuse, .detail = std::move(detail)};
@@ -111,7 +111,7 @@ std::optional<WorkError> MysqlWorkSession::SetUp(const std::string& defaults_bef
   if (error) return ToWorkError(*error, "setting up a session");
   if (connection_->login().prepared_statements_max < PreparedQuota::kLimitMin ||
       shared_->quota.scarce())
-    StopKeeping();
+    DisableStatementCache();
   if (options_.current_server != nullptr) {
     if (auto unfit = AsWorkError(WhyNotPrimaryForWork(*connection_), Cause::kNotPrimary))
       return unfit;
@@ -153,8 +153,8 @@ WorkError MysqlWorkSession::ErrorOf(const SqlError& error, const std::string& wh
   return work;
 }
 
-void MysqlWorkSession::StopKeeping() {
-  connection_->StopKeeping();
+void MysqlWorkSession::DisableStatementCache() {
+  connection_->DisableStatementCache();
   routines_.Forget(*connection_);
 }
 
@@ -254,12 +254,12 @@ std::optional<WorkError> MysqlWorkSession::Start(const Gid& gid, const StartOpti
   gid_ = gid;
   read_only_ = options.read_only;
   must_not_write_ = options.must_not_write;
-  doom_.reset();
+  first_failure_.reset();
   ahead_.reset();
   routines_.WorkOver();
   Unpark();
   std::optional<WorkError> error = ReadySession(options);
-  if (!error && MayGoAhead(announced, options)) error = StartAhead(announced, options);
+  if (!error && MaySendAhead(announced, options)) error = StartAhead(announced, options);
   if (!error && !ahead_) {
     error = Begin(options);
     connection_->tracked() = {};  // Ignore the adapter's own changes.
@@ -277,11 +277,12 @@ std::optional<WorkError> MysqlWorkSession::Start(const Gid& gid, const StartOpti
 
 WorkError MysqlWorkSession::StatementFailed(const std::string& sql, WorkError error, bool dooms) {
   error.session_lost = connection_->lost();
-  if ((dooms || error.session_lost) && !doom_) {
+  if ((dooms || error.session_lost) && !first_failure_) {
     constexpr size_t kShownMax = 200;
-    doom_ = Doom{.code = error.code,
-                 .detail = "\"" + sql.substr(0, kShownMax) + "\" failed earlier with " +
-                           std::string(CauseName(error.cause)) + ": " + error.detail};
+    first_failure_ =
+        FirstFailure{.code = error.code,
+                     .detail = "\"" + sql.substr(0, kShownMax) + "\" failed earlier with " +
+                               std::string(CauseName(error.cause)) + ": " + error.detail};
   }
   return error;
 }
@@ -289,10 +290,10 @@ WorkError MysqlWorkSession::StatementFailed(const std::string& sql, WorkError er
 std::optional<WorkError> MysqlWorkSession::Refuse(const std::string& sql, bool keep_on_error) {
   if (connection_->lost()) return SessionLost();
   if (state_ != State::kActive) return Misuse("no branch is open on this session");
-  if (doom_) {
+  if (first_failure_) {
     return WorkError{.cause = Cause::kTransactionFailed,
-                     .code = doom_->code,
-                     .detail = "the branch can only roll back: " + doom_->detail};
+                     .code = first_failure_->code,
+                     .detail = "the branch can only roll back: " + first_failure_->detail};
   }
   // The server may have ended the branch, and would autocommit this statement.
   if (ahead_ && (ahead_->prepare || ahead_->answered < ahead_->statements)) {
@@ -317,11 +318,12 @@ std::optional<WorkError> MysqlWorkSession::Refuse(const std::string& sql, bool k
   return std::nullopt;
 }
 
-std::optional<WorkError> MysqlWorkSession::Mark(const std::string& sql, bool keep_on_error,
-                                                bool* savepoint) {
+std::optional<WorkError> MysqlWorkSession::SetSavepointIfNeeded(const std::string& sql,
+                                                                bool keep_on_error,
+                                                                bool* savepoint) {
   *savepoint = keep_on_error && !UndoneByServer(sql);
   if (!*savepoint) return std::nullopt;
-  auto error = connection_->Run(kKeep);
+  auto error = connection_->Run(kSetKeepSavepoint);
   if (!error) return std::nullopt;
   return StatementFailed(sql, ToWorkError(*error, "SAVEPOINT"), true);
 }
@@ -336,7 +338,7 @@ WorkError MysqlWorkSession::Failed(const std::string& sql, const StatementFailur
   // The server has already undone a failed query, and a rollback would replace its diagnostics.
   const bool undone = !failure.took_effect && OnlyReads(sql);
   if (!dooms && savepoint && !undone && !connection_->lost()) {
-    dooms = connection_->Run(kBackToKept).has_value();
+    dooms = connection_->Run(kRollBackToKeepSavepoint).has_value();
   }
   return StatementFailed(sql, std::move(error), dooms);
 }
@@ -352,11 +354,11 @@ bool MysqlWorkSession::WasCancelled() {
   return cancelled_;
 }
 
-std::optional<WorkError> MysqlWorkSession::RefuseIfNotTakenBack(
+std::optional<WorkError> MysqlWorkSession::RefuseNontransactionalWrites(
     const std::string& sql, std::chrono::steady_clock::time_point begun) {
   const auto took = std::chrono::steady_clock::now() - begun;
-  const auto written =
-      WrittenForGood(*connection_, sql, std::chrono::duration_cast<std::chrono::seconds>(took));
+  const auto written = NontransactionalWrites(
+      *connection_, sql, std::chrono::duration_cast<std::chrono::seconds>(took));
   if (const auto* error = std::get_if<SqlError>(&written)) {
     return ToWorkError(*error, "after the statement");
   }
@@ -370,17 +372,17 @@ std::optional<WorkError> MysqlWorkSession::RefuseIfNotTakenBack(
           "outside of distributed transactions"};
 }
 
-std::optional<WorkError> MysqlWorkSession::LookAfter(const std::string& sql,
-                                                     std::chrono::steady_clock::time_point begun) {
+std::optional<WorkError> MysqlWorkSession::CheckEffects(
+    const std::string& sql, std::chrono::steady_clock::time_point begun) {
   Tracked& tracked = connection_->tracked();
   std::optional<SqlError> error;
-  if (std::exchange(tracked.foreign_text, false)) {
+  if (std::exchange(tracked.charset_changed, false)) {
     // The adapter's strings are always UTF-8, and would be misread in another character set.
     error = connection_->SetNames();
   }
-  if (!error && tracked.may_write_for_good) {
+  if (!error && tracked.may_write_nontransactional) {
     error = RollBackNothing(*connection_);
-    auto refusal = error ? std::nullopt : RefuseIfNotTakenBack(sql, begun);
+    auto refusal = error ? std::nullopt : RefuseNontransactionalWrites(sql, begun);
     routines_.RuleOut(*connection_);
     if (refusal) return StatementFailed(sql, *std::move(refusal), true);
   }
@@ -388,9 +390,9 @@ std::optional<WorkError> MysqlWorkSession::LookAfter(const std::string& sql,
   return StatementFailed(sql, ToWorkError(*error, "after the statement"), true);
 }
 
-std::variant<Ran, StatementFailure> MysqlWorkSession::Send(const std::string& sql,
-                                                           const std::vector<Value>& parameters,
-                                                           RowSink& sink, bool may_interrupt) {
+std::variant<StatementSuccess, StatementFailure> MysqlWorkSession::Send(
+    const std::string& sql, const std::vector<Value>& parameters, RowSink& sink,
+    bool may_interrupt) {
   // The server frees the statements of a disconnected session a little later.
   constexpr std::chrono::milliseconds kPauseMax{512};
   const Executing executing(*this);
@@ -400,33 +402,32 @@ std::variant<Ran, StatementFailure> MysqlWorkSession::Send(const std::string& sq
     });
     const auto* failure = std::get_if<StatementFailure>(&answer);
     // A cancelled GET_LOCK or SLEEP returns a value instead of an error.
-    if (failure == nullptr && std::get<Ran>(answer).wanted && WasCancelled()) {
+    if (failure == nullptr && std::get<StatementSuccess>(answer).wanted && WasCancelled()) {
       return StatementFailure{.error = Interrupted(), .took_effect = true};
     }
     if (failure == nullptr || failure->error.number != kErTooManyPrepared) return answer;
     shared_->quota.Exhausted();
-    StopKeeping();
+    DisableStatementCache();
     const bool hopeless = connection_->login().prepared_statements_max == 0;
     if (!failure->unprepared || hopeless || pause > kPauseMax || WasCancelled()) return answer;
     std::this_thread::sleep_for(pause);
   }
 }
 
-std::variant<Ran, WorkError> MysqlWorkSession::Perform(const std::string& sql,
-                                                       const std::vector<Value>& parameters,
-                                                       bool keep_on_error, RowSink& sink,
-                                                       bool may_interrupt) {
+std::variant<StatementSuccess, WorkError> MysqlWorkSession::Perform(
+    const std::string& sql, const std::vector<Value>& parameters, bool keep_on_error, RowSink& sink,
+    bool may_interrupt) {
   bool savepoint = false;
   if (auto error = Refuse(sql, keep_on_error)) return *std::move(error);
-  if (auto error = Mark(sql, keep_on_error, &savepoint)) return *std::move(error);
+  if (auto error = SetSavepointIfNeeded(sql, keep_on_error, &savepoint)) return *std::move(error);
   const auto begun = std::chrono::steady_clock::now();
   auto answer = Send(sql, parameters, sink, may_interrupt);
   if (auto* failure = std::get_if<StatementFailure>(&answer)) {
     return Failed(sql, *failure, keep_on_error, savepoint);
   }
-  if (auto error = LookAfter(sql, begun)) return *std::move(error);
-  routines_.StepWentWell();
-  Ran& ran = std::get<Ran>(answer);
+  if (auto error = CheckEffects(sql, begun)) return *std::move(error);
+  routines_.NoteStepSucceeded();
+  StatementSuccess& ran = std::get<StatementSuccess>(answer);
   if (!ran.too_large.empty()) return TooLarge(sql, keep_on_error, ran.too_large);
   return std::move(ran);
 }
@@ -442,8 +443,8 @@ std::variant<ResultSet, WorkError> MysqlWorkSession::Execute(const std::string& 
   if (auto* error = std::get_if<WorkError>(&answer)) return std::move(*error);
   if (!rows.too_large().empty()) return TooLarge(sql, keep_on_error, rows.too_large());
   ResultSet result = rows.Take();
-  result.rows_affected = std::get<Ran>(answer).rows_affected;
-  result.more_results = std::move(std::get<Ran>(answer).more_results);
+  result.rows_affected = std::get<StatementSuccess>(answer).rows_affected;
+  result.more_results = std::move(std::get<StatementSuccess>(answer).more_results);
   return result;
 }
 
@@ -454,7 +455,7 @@ WorkError MysqlWorkSession::TooLarge(const std::string& sql, bool keep_on_error,
                     .detail = why};
   // A caller that continues after an error assumes that the statement was undone.
   const bool marked = keep_on_error && !UndoneByServer(sql);
-  if (!marked || !connection_->Run(kBackToKept)) return refusal;
+  if (!marked || !connection_->Run(kRollBackToKeepSavepoint)) return refusal;
   refusal.cause = Cause::kTransactionFailed;
   return StatementFailed(sql, std::move(refusal), true);
 }
@@ -462,7 +463,7 @@ WorkError MysqlWorkSession::TooLarge(const std::string& sql, bool keep_on_error,
 Result<StatementResult> MysqlWorkSession::ExecuteStreamed(const Statement& statement,
                                                           RowSink& sink) {
   const Heartbeat::Pause pause(heartbeat_);
-  if (state_ == State::kActive && !doom_ && MayReturnManyRows(statement.sql)) {
+  if (state_ == State::kActive && !first_failure_ && MayReturnManyRows(statement.sql)) {
     if (auto error = timeouts_.LiftForStream(*connection_)) {
       return StatementResult{.error = StatementFailed(
                                  statement.sql, ToWorkError(*error, "before the statement"), true)};
@@ -472,9 +473,10 @@ Result<StatementResult> MysqlWorkSession::ExecuteStreamed(const Statement& state
   if (auto* error = std::get_if<WorkError>(&answer)) {
     return StatementResult{.error = std::move(*error)};
   }
-  Ran& ran = std::get<Ran>(answer);
+  StatementSuccess& ran = std::get<StatementSuccess>(answer);
   if (!ran.wanted) {
-    return StatementResult{.error = StatementFailed(statement.sql, NotWanted("statement"), true)};
+    return StatementResult{.error =
+                               StatementFailed(statement.sql, RowsRejected("statement"), true)};
   }
   return StatementResult{.rows_affected = ran.rows_affected,
                          .more_results = std::move(ran.more_results)};
@@ -492,7 +494,7 @@ void MysqlWorkSession::Park() {
   if (shared_->quota.Park(connection_->socket())) {
     parked_ = connection_->socket();
   } else {
-    StopKeeping();
+    DisableStatementCache();
   }
 }
 
@@ -541,10 +543,10 @@ PrepareAnswer MysqlWorkSession::Prepare() {
     return VoteNo(Misuse("PREPARE of " + ToString(gid_) + " before all announced statements"));
   }
   // The server would successfully prepare a branch with a failed statement.
-  if (doom_) {
+  if (first_failure_) {
     return VoteNo({.cause = Cause::kTransactionFailed,
-                   .code = doom_->code,
-                   .detail = "PREPARE of " + ToString(gid_) + ": " + doom_->detail});
+                   .code = first_failure_->code,
+                   .detail = "PREPARE of " + ToString(gid_) + ": " + first_failure_->detail});
   }
   if (auto demoted = RetireIfDemoted()) return VoteNo(*std::move(demoted));
   if (auto error = timeouts_.LiftForPrepare(*connection_))
@@ -605,7 +607,7 @@ void MysqlWorkSession::Cancel() {
 }
 
 FinishAnswer MysqlWorkSession::FinishPrepared(Decision decision, const Evidence& evidence,
-                                              JournalWord journal) {
+                                              JournalState journal) {
   const Heartbeat::Pause pause(heartbeat_);
   if (connection_->lost() || RetireIfDemoted()) {
     return FinishAnswer{.finish = Finish::kTransient,

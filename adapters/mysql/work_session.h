@@ -54,7 +54,7 @@ class MysqlWorkSession final : public WorkSession {
   std::string SessionId() const override { return std::to_string(facts().connection_id); }
   bool AttachedWhenPrepared() const override;
   FinishAnswer FinishPrepared(Decision decision, const Evidence& evidence,
-                              JournalWord journal) override;
+                              JournalState journal) override;
 
   const ServerFacts& facts() const { return connection_->facts(); }
 
@@ -65,7 +65,7 @@ class MysqlWorkSession final : public WorkSession {
     kPrepared,  // Prepared and attached to this session.
   };
   // The first failure, after which the branch can only roll back.
-  struct Doom {
+  struct FirstFailure {
     std::string code;
     std::string detail;
   };
@@ -105,13 +105,13 @@ class MysqlWorkSession final : public WorkSession {
   bool WasCancelled() EXCLUDES(cancel_mutex_);
 
   // In work_ahead.cc.
-  bool MayGoAhead(const Announced& work, const StartOptions& options) const;
+  bool MaySendAhead(const Announced& work, const StartOptions& options) const;
   // If it returns no error and leaves `ahead_` unset, no branch has begun.
   std::optional<WorkError> StartAhead(const Announced& work, const StartOptions& options);
   std::variant<ResultSet, WorkError> ExecuteAhead(Ahead& ahead, const std::string& sql);
   // Like CheckEffects, for a branch that is already prepared.
-  std::optional<WorkError> LookAfterPrepared(const std::string& sql,
-                                             std::chrono::steady_clock::time_point begun);
+  std::optional<WorkError> CheckPreparedEffects(const std::string& sql,
+                                                std::chrono::steady_clock::time_point begun);
 
   // Clears the state that the last branch has left, and sets the timeouts of the next.
   std::optional<WorkError> ReadySession(const StartOptions& options);
@@ -122,32 +122,35 @@ class MysqlWorkSession final : public WorkSession {
   std::optional<WorkError> RetireIfDemoted();
   // Like ToWorkError, and abandons the session if the error comes from a demoted server.
   WorkError ErrorOf(const SqlError& error, const std::string& what);
-  void StopKeeping();
+  void DisableStatementCache();
   void Park();
   void Unpark();
   void Beat();
   // As RunStatement, and makes room if the server's limit of prepared statements is reached.
-  std::variant<Ran, StatementFailure> Send(const std::string& sql,
-                                           const std::vector<Value>& parameters, RowSink& sink,
-                                           bool may_interrupt);
+  std::variant<StatementSuccess, StatementFailure> Send(const std::string& sql,
+                                                        const std::vector<Value>& parameters,
+                                                        RowSink& sink, bool may_interrupt);
   WorkError TooLarge(const std::string& sql, bool keep_on_error, const std::string& why);
   // Runs one statement with all its checks. With `may_interrupt`, the statement is cancelled on the
   // server when the sink rejects further rows, and may then be undone.
-  std::variant<Ran, WorkError> Perform(const std::string& sql, const std::vector<Value>& parameters,
-                                       bool keep_on_error, RowSink& sink, bool may_interrupt);
+  std::variant<StatementSuccess, WorkError> Perform(const std::string& sql,
+                                                    const std::vector<Value>& parameters,
+                                                    bool keep_on_error, RowSink& sink,
+                                                    bool may_interrupt);
   // Returns an error if the statement must not be sent; otherwise readies the session for it.
   std::optional<WorkError> Refuse(const std::string& sql, bool keep_on_error);
   // Sets a savepoint if the server would not undo the statement itself; *savepoint reports that.
-  std::optional<WorkError> Mark(const std::string& sql, bool keep_on_error, bool* savepoint);
+  std::optional<WorkError> SetSavepointIfNeeded(const std::string& sql, bool keep_on_error,
+                                                bool* savepoint);
   // Handles a failed statement, and undoes it if keep_on_error is set and that is possible.
   WorkError Failed(const std::string& sql, const StatementFailure& failure, bool keep_on_error,
                    bool savepoint);
   // Checks a successful statement for effects that must not persist.
-  std::optional<WorkError> LookAfter(const std::string& sql,
-                                     std::chrono::steady_clock::time_point begun);
+  std::optional<WorkError> CheckEffects(const std::string& sql,
+                                        std::chrono::steady_clock::time_point begun);
   // Call right after a rollback. Fails if the statement wrote to a non-transactional table.
-  std::optional<WorkError> RefuseIfNotTakenBack(const std::string& sql,
-                                                std::chrono::steady_clock::time_point begun);
+  std::optional<WorkError> RefuseNontransactionalWrites(
+      const std::string& sql, std::chrono::steady_clock::time_point begun);
   WorkError StatementFailed(const std::string& sql, WorkError error, bool dooms);
   // Ends the branch's use of the session, which is then free for another.
   void BranchOver();
@@ -174,7 +177,7 @@ class MysqlWorkSession final : public WorkSession {
   bool must_not_write_ = false;
   bool ordered_ = false;
   bool snapshot_ = false;
-  std::optional<Doom> doom_;
+  std::optional<FirstFailure> first_failure_;
   SessionTimeouts timeouts_;
   LoginDefaults defaults_;
   Leftovers leftovers_;

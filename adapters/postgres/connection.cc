@@ -186,9 +186,9 @@ bool Connection::WaitsForStandby() const {
   return found == nullptr || found->rows() > 0;
 }
 
-bool Connection::Await(Patience patience) {
+bool Connection::Await(WaitPolicy wait_policy) {
   PGconn* connection = connection_.get();
-  const bool limited = patience == Patience::kLimited;
+  const bool limited = wait_policy == WaitPolicy::kLimited;
   milliseconds limit = limited ? limit_ : options_.finish_timeout;
   bool cancelled = false;
   while (true) {
@@ -208,7 +208,7 @@ bool Connection::Await(Patience patience) {
   }
 }
 
-Answers Connection::Collect(int sent, Patience patience, const TakeRow* take) {
+Answers Connection::Collect(int sent, WaitPolicy wait_policy, const TakeRow* take) {
   Answers answers;
   auto fail = [&](Failure failure) {
     if (!answers.failure) {
@@ -223,7 +223,7 @@ Answers Connection::Collect(int sent, Patience patience, const TakeRow* take) {
   if (sent == 0) lose(PQerrorMessage(connection_.get()));
   bool wanted = true;
   while (!answers.failure || !answers.failure->lost) {
-    if (!Await(patience)) {
+    if (!Await(wait_policy)) {
       lose("the server does not respond, even to a cancel request");
       break;
     }
@@ -257,7 +257,7 @@ Answers Connection::Collect(int sent, Patience patience, const TakeRow* take) {
   bool drop = answers.failure && answers.failure->lost;
   {
     MutexLock lock(mutex_);
-    drop = drop || cancel_astray_;
+    drop = drop || cancel_unconfirmed_;
   }
   if (drop) Drop();
   return answers;
@@ -272,10 +272,10 @@ Failure Connection::FailureOf(const pg_result* result) const {
   return failure;
 }
 
-Outcome<PgResult> Connection::TakeOne(Patience patience) {
+Outcome<PgResult> Connection::TakeOne(WaitPolicy wait_policy) {
   std::optional<Outcome<PgResult>> answer;
   while (true) {
-    if (!Await(patience)) {
+    if (!Await(wait_policy)) {
       Drop();
       return Failure{.message = "the server does not respond, even to a cancel request",
                      .lost = true};
@@ -308,7 +308,8 @@ Outcome<PgResult> Connection::TakeOne(Patience patience) {
 }
 
 bool Connection::TakeSync() {
-  return Await(Patience::kLimited) && PgResult(PQgetResult(connection_.get())).is_end_of_pipeline();
+  return Await(WaitPolicy::kLimited) &&
+         PgResult(PQgetResult(connection_.get())).is_end_of_pipeline();
 }
 
 void Connection::EndPipeline() {
@@ -320,7 +321,7 @@ void Connection::LeavePipeline(bool ended) {
   ended = ended && PQexitPipelineMode(connection_.get()) != 0;
   {
     MutexLock lock(mutex_);  // A cancel in progress must not interrupt the next statement.
-    ended = ended && !cancel_astray_;
+    ended = ended && !cancel_unconfirmed_;
   }
   if (!ended) Drop();
 }
@@ -344,7 +345,7 @@ std::vector<Outcome<PgResult>> Connection::RunEach(const std::vector<std::string
       answers.emplace_back(Failure{.message = "the connection was lost", .lost = true});
       continue;
     }
-    answers.push_back(TakeOne(Patience::kLimited));
+    answers.push_back(TakeOne(WaitPolicy::kLimited));
     ended = !lost() && TakeSync();
     if (!ended) Drop();
   }
@@ -352,11 +353,11 @@ std::vector<Outcome<PgResult>> Connection::RunEach(const std::vector<std::string
   return answers;
 }
 
-Answers Connection::Simple(const std::string& sql, Patience patience) {
+Answers Connection::Simple(const std::string& sql, WaitPolicy wait_policy) {
   if (lost()) {
     return {.failure = Failure{.message = "the connection is lost", .lost = true}};
   }
-  return Collect(PQsendQuery(connection_.get(), sql.c_str()), patience, nullptr);
+  return Collect(PQsendQuery(connection_.get(), sql.c_str()), wait_policy, nullptr);
 }
 
 Outcome<PgResult> Connection::Run(const std::string& sql) {
@@ -372,12 +373,12 @@ Outcome<PgResult> Connection::RunOne(const std::string& sql, const Parameters& p
       connection_.get(), sql.c_str(), static_cast<int>(parameters.texts().size()),
       parameters.types().data(), parameters.texts().data(), nullptr, nullptr, /*resultFormat=*/0);
   PQsetSingleRowMode(connection_.get());
-  Answers answers = Collect(sent, Patience::kLimited, &take);
+  Answers answers = Collect(sent, WaitPolicy::kLimited, &take);
   if (answers.failure) return *std::move(answers.failure);
   return std::move(answers.results.back());
 }
 
-bool Connection::has_news() const {
+bool Connection::has_unread_input() const {
   pollfd socket{.fd = PQsocket(connection_.get()), .events = POLLIN};
   return ::poll(&socket, 1, 0) != 0;
 }
@@ -479,7 +480,7 @@ void Connection::SendCancel(milliseconds limit) {
   MutexLock wait(answer->mutex);
   while (!answer->came) {
     if (answer->changed.WaitUntil(answer->mutex, deadline)) continue;
-    cancel_astray_ = !answer->came;
+    cancel_unconfirmed_ = !answer->came;
     return;
   }
 }

@@ -88,12 +88,12 @@ class Connection {
 
   // Runs several statements in one round trip with the simple protocol, and stops at the first
   // failure. Only for the adapter's own statements.
-  Answers RunAll(const std::string& sql) { return Simple(sql, Patience::kLimited); }
+  Answers RunAll(const std::string& sql) { return Simple(sql, WaitPolicy::kLimited); }
   // Like RunAll, but returns only the failure or the last statement's result.
   Outcome<PgResult> Run(const std::string& sql);
   // Like RunAll, for PREPARE TRANSACTION. There is no time limit while the server is working, but
   // the wait for a synchronous standby is limited to finish_timeout.
-  Answers RunPrepare(const std::string& sql) { return Simple(sql, Patience::kWhileItWorks); }
+  Answers RunPrepare(const std::string& sql) { return Simple(sql, WaitPolicy::kWhileWorking); }
 
   // Receives each row as a single-row result. Returns false to reject the remaining rows.
   using TakeRow = std::function<bool(const PgResult& row)>;
@@ -127,7 +127,7 @@ class Connection {
   bool too_old() const { return IsTooOld(opened_, options_.current_server.get()); }
 
   // Whether the server has sent an unsolicited message, which usually means that the session ended.
-  bool has_news() const;
+  bool has_unread_input() const;
 
   // The process id of this session's backend.
   int backend() const { return backend_; }
@@ -159,19 +159,19 @@ class Connection {
  private:
   friend class Pipeline;
 
-  enum class Patience { kLimited, kWhileItWorks };
+  enum class WaitPolicy { kLimited, kWhileWorking };
   struct Close {
     void operator()(pg_conn* connection) const;
   };
 
   Connection(const ConnectOptions& options, Purpose purpose);
 
-  Answers Simple(const std::string& sql, Patience patience);
+  Answers Simple(const std::string& sql, WaitPolicy wait_policy);
   // Reads all results of a query. `sent` is the return value of libpq's send function.
-  Answers Collect(int sent, Patience patience, const TakeRow* take);
+  Answers Collect(int sent, WaitPolicy wait_policy, const TakeRow* take);
   // Reads the result of one statement of a pipeline. A statement that was skipped after an earlier
   // failure yields a Failure without a code.
-  Outcome<PgResult> TakeOne(Patience patience);
+  Outcome<PgResult> TakeOne(WaitPolicy wait_policy);
   // Reads the marker of a pipeline's synchronization point. Returns false if that is not next.
   bool TakeSync();
   // Call it after reading the last result of a pipeline.
@@ -181,7 +181,7 @@ class Connection {
   // in an unknown state, so the connection counts as lost.
   Failure FailureOf(const pg_result* result) const;
   // Waits until PQgetResult would not block. Returns false if that times out even after a cancel.
-  bool Await(Patience patience);
+  bool Await(WaitPolicy wait_policy);
   bool WaitsForStandby() const;
   void SendCancel(std::chrono::milliseconds limit) EXCLUDES(mutex_);
 
@@ -202,7 +202,7 @@ class Connection {
   Mutex mutex_;
   std::shared_ptr<pg_cancel> cancel_ GUARDED_BY(mutex_);
   // A cancel request timed out. It may still arrive, and interrupt a later statement.
-  bool cancel_astray_ GUARDED_BY(mutex_) = false;
+  bool cancel_unconfirmed_ GUARDED_BY(mutex_) = false;
 };
 
 }  // namespace assent::adapters::postgres

@@ -70,36 +70,34 @@ Status CheckKeepalives(Connection& connection, const std::string& database, Prob
 // A transaction without any work can be prepared, and takes a slot like any other.
 Trial Try(std::unique_ptr<Connection> session, const ConnectOptions& options) {
   const std::string literal = PostgresTrialLiteral(NewTrial(options.cluster, options.resource));
-  return Carry({.prepare =
-                    [&] {
-                      const Answers told =
-                          session->RunPrepare("BEGIN; PREPARE TRANSACTION " + literal);
-                      return told.failure ? Unavailable(told.failure->Text()) : Ok();
-                    },
-                .reconnect =
-                    [&] {
-                      session.reset();
-                      auto opened = Connection::Open(options, Purpose::kFinish);
-                      if (auto* error = std::get_if<WorkError>(&opened))
-                        return Unavailable(error->detail);
-                      session = std::get<std::unique_ptr<Connection>>(std::move(opened));
-                      return Ok();
-                    },
-                .find =
-                    [&] {
-                      const auto listed =
-                          session->Run("SELECT FROM pg_prepared_xacts WHERE gid = " + literal);
-                      if (auto* failure = std::get_if<Failure>(&listed))
-                        return Unavailable(failure->Text());
-                      const bool found = std::get<PgResult>(listed).rows() > 0;
-                      return found ? Ok() : Unavailable("pg_prepared_xacts does not list it");
-                    },
-                .roll_back =
-                    [&] {
-                      const auto ended = session->Run("ROLLBACK PREPARED " + literal);
-                      const auto* failure = std::get_if<Failure>(&ended);
-                      return failure == nullptr ? Ok() : Unavailable(failure->Text());
-                    }});
+  return RunTrialSteps(
+      {.prepare =
+           [&] {
+             const Answers told = session->RunPrepare("BEGIN; PREPARE TRANSACTION " + literal);
+             return told.failure ? Unavailable(told.failure->Text()) : Ok();
+           },
+       .reconnect =
+           [&] {
+             session.reset();
+             auto opened = Connection::Open(options, Purpose::kFinish);
+             if (auto* error = std::get_if<WorkError>(&opened)) return Unavailable(error->detail);
+             session = std::get<std::unique_ptr<Connection>>(std::move(opened));
+             return Ok();
+           },
+       .find =
+           [&] {
+             const auto listed =
+                 session->Run("SELECT FROM pg_prepared_xacts WHERE gid = " + literal);
+             if (auto* failure = std::get_if<Failure>(&listed)) return Unavailable(failure->Text());
+             const bool found = std::get<PgResult>(listed).rows() > 0;
+             return found ? Ok() : Unavailable("pg_prepared_xacts does not list it");
+           },
+       .roll_back =
+           [&] {
+             const auto ended = session->Run("ROLLBACK PREPARED " + literal);
+             const auto* failure = std::get_if<Failure>(&ended);
+             return failure == nullptr ? Ok() : Unavailable(failure->Text());
+           }});
 }
 
 }  // namespace

@@ -30,7 +30,7 @@ FinishAnswer NoEffect(FinishAnswer answer) {
   return answer;
 }
 
-std::string VerbOf(Decision decision, const Gid& gid) {
+std::string FinishSqlOf(Decision decision, const Gid& gid) {
   return (decision == Decision::kCommit ? "COMMIT PREPARED " : "ROLLBACK PREPARED ") +
          PostgresLiteral(gid);
 }
@@ -72,7 +72,7 @@ PostgresFinishSession::Task PostgresFinishSession::TaskOf(const FinishOrder& ord
 }
 
 FinishAnswer PostgresFinishSession::Commit(const Gid& gid, const Evidence& evidence,
-                                           JournalWord journal) {
+                                           JournalState journal) {
   const FinishOrder order{Decision::kCommit, gid, evidence, journal};
   return Do(TaskOf(order));
 }
@@ -87,7 +87,8 @@ FinishAnswer PostgresFinishSession::Rollback(const Gid& gid, const Evidence& evi
 std::vector<FinishAnswer> PostgresFinishSession::FinishAll(const std::vector<FinishOrder>& orders) {
   std::vector<std::string> verbs;
   for (const FinishOrder& order : orders) {
-    if (IsOurs(order.gid, cluster_, resource_)) verbs.push_back(VerbOf(order.decision, order.gid));
+    if (IsOurs(order.gid, cluster_, resource_))
+      verbs.push_back(FinishSqlOf(order.decision, order.gid));
   }
   std::vector<Outcome<PgResult>> said;
   connection_->ForgetReports();
@@ -175,7 +176,7 @@ FinishAnswer PostgresFinishSession::Do(const Task& task) {
   if (connection_->lost()) {
     return NoEffect(Answer(task, Finish::kTransient, "the session is lost; open a new one"));
   }
-  const std::string verb = VerbOf(task.decision, task.gid);
+  const std::string verb = FinishSqlOf(task.decision, task.gid);
   connection_->ForgetReports();
   auto answer = connection_->Run(verb);
   if (auto* denied = std::get_if<Failure>(&answer); denied && denied->code == kDenied) {
@@ -246,7 +247,7 @@ Outcome<std::string> PostgresFinishSession::WhyNotPrimary() {
   auto facts = connection_->Facts();
   if (auto* failure = std::get_if<Failure>(&facts)) return *failure;
   server_ = std::get<ServerFacts>(facts);
-  positions_->Saw(server_);
+  positions_->NotePromotion(server_);
   return WhyStandby();
 }
 
@@ -370,10 +371,10 @@ FinishAnswer PostgresFinishSession::WithoutStatus(const Task& task, const std::s
                       "received its vote: check the data",
                   "42704");
   }
-  if (task.decision == Decision::kCommit && task.journal != JournalWord::kNothing) {
+  if (task.decision == Decision::kCommit && task.journal != JournalState::kNothing) {
     return Answer(task, Finish::kDone,
                   detail + "; the journal records that it was " +
-                      (task.journal == JournalWord::kDone ? "done" : "about to be done") + " here",
+                      (task.journal == JournalState::kDone ? "done" : "about to be done") + " here",
                   "42704");
   }
   if (task.decision == Decision::kAbort && task.evidence.empty()) {
@@ -447,7 +448,7 @@ Result<std::vector<PreparedBranch>> PostgresFinishSession::Recover() {
 }
 
 void PostgresFinishSession::EndTrials(const std::vector<std::string>& listed) {
-  for (const std::string& trial : left_trials_.Due(listed, std::chrono::steady_clock::now())) {
+  for (const std::string& trial : abandoned_trials_.Due(listed, std::chrono::steady_clock::now())) {
     // After a failure it stays listed, and is retried.
     const std::string literal = PostgresTrialLiteral(trial);
     const auto missing = BecomeOwner(literal);
@@ -476,9 +477,9 @@ Result<std::vector<PrepareAnswer>> PostgresFinishSession::LookUp(
     if (IsFunctionRefused(failure->code)) connection_->Drop();
     return ToStatus(what, *failure);
   }
-  Look look = ReadLook(std::get<PgResult>(answer));
+  LookupListing look = ReadLookupListing(std::get<PgResult>(answer));
   server_ = look.server;
-  positions_->Saw(server_);
+  positions_->NotePromotion(server_);
   if (std::string why = WhyStandby(); !why.empty()) {
     connection_->Drop();  // Its address may now lead to the new primary.
     return Unavailable(what + why);

@@ -48,9 +48,9 @@ class PostgresFinishSession final : public FinishSession {
   PostgresFinishSession(const ConnectOptions& options, std::unique_ptr<Connection> connection,
                         std::shared_ptr<VotePositions> positions);
 
-  FinishAnswer Commit(const Gid& gid, const Evidence& evidence, JournalWord journal) override;
+  FinishAnswer Commit(const Gid& gid, const Evidence& evidence, JournalState journal) override;
   FinishAnswer Rollback(const Gid& gid, const Evidence& evidence) override;
-  size_t TakesAtOnce() const override { return 32; }
+  size_t BatchSizeMax() const override { return 32; }
   std::vector<FinishAnswer> FinishAll(const std::vector<FinishOrder>& orders) override;
   Result<std::vector<PreparedBranch>> Recover() override;
   bool SeesProbeFinding() const override { return connection_->defaults_to_read_only(); }
@@ -71,7 +71,7 @@ class PostgresFinishSession final : public FinishSession {
     Decision decision;
     const Gid& gid;
     const Evidence& evidence;
-    JournalWord journal;
+    JournalState journal;
     std::string what;  // "COMMIT PREPARED of assent:... on orders_pg"
   };
 
@@ -118,7 +118,7 @@ class PostgresFinishSession final : public FinishSession {
   const std::shared_ptr<VotePositions> positions_;
   bool look_up_prepared_ = false;
   std::string role_;  // The current role, quoted; empty for the user's own.
-  LeftTrials left_trials_;
+  AbandonedTrials abandoned_trials_;
   ServerFacts server_;  // Set by WhyNotPrimary().
 };
 

@@ -100,7 +100,7 @@ bool Freshness::server_read_only() const {
          read_only_by_ == "command line";
 }
 
-bool Freshness::SortSettings(Connection& connection) {
+bool Freshness::ClassifySettings(Connection& connection) {
   if (touched_.empty()) return true;
   std::string question = "SELECT 0";
   // TracesOf allows neither quotes nor backslashes in a name.
@@ -125,7 +125,7 @@ std::optional<std::string> Freshness::WhyOutdated(Connection& connection,
   if (connection.superseded()) return kOtherServer;
   if (!std::exchange(used_, true)) return std::nullopt;
   if (why_single_use_) return why_single_use_;
-  if (!SortSettings(connection)) return "its custom settings can't be read";
+  if (!ClassifySettings(connection)) return "its custom settings can't be read";
   if (!leftover_.empty() && (announced == nullptr || !BeginBySetting(*announced, leftover_))) {
     return "an earlier branch has defined the setting " + *leftover_.begin();
   }

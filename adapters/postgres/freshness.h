@@ -57,7 +57,7 @@ class Freshness {
                                        int version);
   // Moves the settings that a branch has touched to `leftover_` or `predefined_`. False if the
   // server did not answer.
-  bool SortSettings(Connection& connection);
+  bool ClassifySettings(Connection& connection);
 
   std::shared_ptr<Shared> shared_;
   std::string defaults_before_;

@@ -105,7 +105,7 @@ void JudgeAbsence(InspectedBranch branch, const ServerFacts& server, const VoteP
   const bool lost = positions.Has(server, branch.gid, *evidence) == Reached::kNo;
   evidence = positions.AsKnownTo(server, branch.gid, *evidence);
   // The journal's entry refers to a server whose commit may have been lost in a failover.
-  if (!SurelyReached(*evidence, server.timeline)) branch.journal = JournalWord::kNothing;
+  if (!SurelyReached(*evidence, server.timeline)) branch.journal = JournalState::kNothing;
   if (evidence->identity != server.identity) {
     to->evidence = "not listed, but it was prepared on " + ToString(evidence->identity) +
                    ", and this is " + ToString(server.identity);
@@ -135,13 +135,13 @@ void JudgeAbsence(InspectedBranch branch, const ServerFacts& server, const VoteP
   }
 }
 
-std::string AsPeopleWrite(std::string_view table) {
+std::string WithoutPublicSchema(std::string_view table) {
   constexpr std::string_view kUsual = "public.";
   if (table.starts_with(kUsual)) table.remove_prefix(kUsual.size());
   return std::string(table);
 }
 
-Status LookFailed(const std::string& what, const Failure& failure) {
+Status InspectionError(const std::string& what, const Failure& failure) {
   constexpr char kNotAllowed[] = "42501";
   return failure.code == kNotAllowed ? PermissionDenied(what + failure.Text())
                                      : Unavailable(what + failure.Text());
@@ -174,7 +174,7 @@ class Reader {
       const std::string mode(rows.Text(row, 2));
       locks_.push_back({.branch = i, .object = std::string(rows.Text(row, 1)), .mode = mode});
       if (rows.IsNull(row, 3)) continue;
-      held[i].push_back({.table = AsPeopleWrite(rows.Text(row, 3)), .mode = mode});
+      held[i].push_back({.table = WithoutPublicSchema(rows.Text(row, 3)), .mode = mode});
     }
     for (auto& [i, locks] : held) SetLocks(std::move(locks), &inspections_[i]);
   }
@@ -282,9 +282,9 @@ Result<std::vector<Inspection>> Inspect(Connection& connection, const ConnectOpt
                                         VotePositions& positions, const InspectRequest& request) {
   const std::string what = "prepared branches of " + options.resource + ": ";
   auto facts = connection.Facts();
-  if (auto* failure = std::get_if<Failure>(&facts)) return LookFailed(what, *failure);
+  if (auto* failure = std::get_if<Failure>(&facts)) return InspectionError(what, *failure);
   const ServerFacts& server = std::get<ServerFacts>(facts);
-  positions.Saw(server);
+  positions.NotePromotion(server);
   if (server.in_recovery) {
     return Unavailable(what + "the server is a standby and may lack prepared branches");
   }
@@ -297,7 +297,7 @@ Result<std::vector<Inspection>> Inspect(Connection& connection, const ConnectOpt
     sql += "; " + StatusSql(request.branches);
   }
   const Answers answers = connection.RunAll(sql);
-  if (answers.failure) return LookFailed(what, *answers.failure);
+  if (answers.failure) return InspectionError(what, *answers.failure);
   Reader reader(request, options);
   if (!request.branches.empty()) {
     reader.Branches(answers.results.at(2));

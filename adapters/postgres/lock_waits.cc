@@ -121,7 +121,7 @@ class Queues {
   std::unordered_map<std::string_view, std::vector<Held>> held_;  // By object.
 };
 
-Status Told(const Failure& failure) {
+Status LockWaitStatus(const Failure& failure) {
   constexpr char kInsufficientPrivilege[] = "42501";
   return failure.code == kInsufficientPrivilege ? PermissionDenied(failure.Text())
                                                 : Unavailable(failure.Text());
@@ -131,7 +131,7 @@ Status Told(const Failure& failure) {
 
 Result<std::vector<LockWait>> ReadLockWaits(Connection& connection) {
   const Answers answers = connection.RunAll(WaitersSql() + "; " + HeldSql());
-  if (answers.failure) return Told(*answers.failure);
+  if (answers.failure) return LockWaitStatus(*answers.failure);
   const PgResult& rows = answers.results.at(0);
   const Queues queues(rows, answers.results.at(1));
   std::vector<LockWait> waits;
@@ -163,7 +163,7 @@ Status EndLockWait(Connection& connection, const LockWait& wait) {
       "SELECT pg_cancel_backend(w.pid) FROM pg_locks w WHERE NOT w.granted AND w.pid = " +
       wait.session + " AND " + NameOf() + " = '" + name + "'");
   const auto* failure = std::get_if<Failure>(&ended);
-  return failure == nullptr ? Ok() : Told(*failure);
+  return failure == nullptr ? Ok() : LockWaitStatus(*failure);
 }
 
 }  // namespace assent::adapters::postgres

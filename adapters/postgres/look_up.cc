@@ -26,10 +26,11 @@ std::string RunLookUp(const std::vector<AppHeldBranch>& branches) {
   return "EXECUTE assent_look_up('{" + gtrids + "}')";
 }
 
-Look ReadLook(const PgResult& result) {
+LookupListing ReadLookupListing(const PgResult& result) {
   constexpr int kNextXid = kFactsColumns + 1;
   constexpr int kListed = kNextXid + 1;
-  Look look{.server = FactsOf(result), .database = std::string(result.Text(0, kFactsColumns))};
+  LookupListing look{.server = FactsOf(result),
+                     .database = std::string(result.Text(0, kFactsColumns))};
   for (int row = 0; row < result.rows(); ++row) {
     if (result.IsNull(row, kListed)) continue;
     auto gid = ParseGid(result.Text(row, kListed));
@@ -45,8 +46,8 @@ Look ReadLook(const PgResult& result) {
   return look;
 }
 
-PrepareAnswer VoteOf(const AppHeldBranch& branch, const Look& look, const std::string& cluster,
-                     const std::string& resource) {
+PrepareAnswer VoteOf(const AppHeldBranch& branch, const LookupListing& look,
+                     const std::string& cluster, const std::string& resource) {
   const std::string name = ToString(branch.gid);
   if (!IsOurs(branch.gid, cluster, resource)) {
     return VoteNo(Cause::kMisuse,

@@ -21,7 +21,7 @@ struct ListedBranch {
   std::string grant;     // The GRANT that would allow that.
 };
 
-struct Look {
+struct LookupListing {
   ServerFacts server;
   std::string database;
   // The listed branches of the requested transactions, in all databases of the server.
@@ -32,10 +32,10 @@ struct Look {
 // it. It is then run for the requested transactions.
 std::string PrepareLookUp(bool reads_wal);
 std::string RunLookUp(const std::vector<AppHeldBranch>& branches);
-Look ReadLook(const PgResult& result);
+LookupListing ReadLookupListing(const PgResult& result);
 
 // Pure.
-PrepareAnswer VoteOf(const AppHeldBranch& branch, const Look& look, const std::string& cluster,
-                     const std::string& resource);
+PrepareAnswer VoteOf(const AppHeldBranch& branch, const LookupListing& look,
+                     const std::string& cluster, const std::string& resource);
 
 }  // namespace assent::adapters::postgres

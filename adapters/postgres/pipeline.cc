@@ -51,12 +51,12 @@ bool Pipeline::Send(bool prepares) {
 }
 
 Outcome<PgResult> Pipeline::Next() {
-  const auto patience =
-      prepares_ ? Connection::Patience::kWhileItWorks : Connection::Patience::kLimited;
+  const auto wait_policy =
+      prepares_ ? Connection::WaitPolicy::kWhileWorking : Connection::WaitPolicy::kLimited;
   while (open_ && !asked_.empty()) {
     const Asked asked = std::move(asked_.front());
     asked_.pop_front();
-    Outcome<PgResult> answer = connection_.TakeOne(patience);
+    Outcome<PgResult> answer = connection_.TakeOne(wait_policy);
     if (std::holds_alternative<Failure>(answer)) {
       names_.erase(asked.preparing);
       return answer;

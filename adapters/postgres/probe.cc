@@ -134,7 +134,7 @@ Status CheckOwners(Connection& connection, const ConnectOptions& options, ProbeR
 
 // Whether a pooler uses transaction pooling. Two connected clients can then share one backend, and
 // one client can get a different backend each time.
-bool LendsByTransaction(Connection& connection, const ConnectOptions& options) {
+bool UsesTransactionPooling(Connection& connection, const ConnectOptions& options) {
   if (!connection.behind_pooler()) return false;
   auto opened = Connection::Open(options, Purpose::kFinish);
   if (std::holds_alternative<WorkError>(opened)) return false;  // Can't be determined.
@@ -154,7 +154,7 @@ bool LendsByTransaction(Connection& connection, const ConnectOptions& options) {
 
 Result<ProbeReport> ProbeServer(Connection& connection, const ConnectOptions& options) {
   ProbeReport report;
-  if (LendsByTransaction(connection, options)) {
+  if (UsesTransactionPooling(connection, options)) {
     report.findings.push_back(
         {.fatal = true,
          .name = "connection pooler",

@@ -128,7 +128,7 @@ std::string EnableConnectionCheckSql() {
 }
 
 // These steps are prepared statements, so one query is cheaper than a SET for each setting.
-std::vector<std::string> ForgetSteps(const ConnectOptions& options, LoginFacts login) {
+std::vector<std::string> ResetSteps(const ConnectOptions& options, LoginFacts login) {
   std::string last =
       StateQuery("EXISTS (SELECT FROM pg_catalog.pg_prepared_statement() WHERE from_sql)", login);
   for (const auto& [name, value] : SettingsAfterReset(options, login)) {
@@ -138,7 +138,7 @@ std::vector<std::string> ForgetSteps(const ConnectOptions& options, LoginFacts l
 }
 
 // This text is parsed for every branch, and SET needs no plan.
-std::string ForgetText(const ConnectOptions& options, LoginFacts login) {
+std::string ResetText(const ConnectOptions& options, LoginFacts login) {
   return "DEALLOCATE ALL; SET SESSION AUTHORIZATION DEFAULT; CLOSE ALL; UNLISTEN *; RESET ROLE; "
          "RESET ALL; DISCARD SEQUENCES; " +
          SetStatements(SettingsAfterReset(options, login)) + "; " + StateQuery("false", login);

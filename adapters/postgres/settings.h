@@ -31,9 +31,9 @@ struct LoginFacts {
 // The first columns of the last step are: whether the branch has prepared statements, which need
 // DEALLOCATE ALL; the end of the WAL, which follows the branch; kSynchronous; whether PL/pgSQL is
 // loaded; and default_transaction_read_only. The position is NULL if the server reports none.
-std::vector<std::string> ForgetSteps(const ConnectOptions& options, LoginFacts login);
+std::vector<std::string> ResetSteps(const ConnectOptions& options, LoginFacts login);
 // The reset after any end of a branch, with DEALLOCATE ALL. No temporary table can be left: a
 // branch that makes one has a transaction id, and so is prepared or rolled back.
-std::string ForgetText(const ConnectOptions& options, LoginFacts login);
+std::string ResetText(const ConnectOptions& options, LoginFacts login);
 
 }  // namespace assent::adapters::postgres

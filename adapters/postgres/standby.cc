@@ -31,16 +31,16 @@ constexpr char kNoStandby[] = "it is not a standby: it was promoted, or never wa
 constexpr char kMakeStandby[] =
     "make it a standby of the resource's primary (pg_basebackup -R), or remove it from `replicas`";
 
-WorkError Unanswered(const Failure& failure) {
+WorkError QueryError(const Failure& failure) {
   return {.cause = failure.code == "42501" ? Cause::kPermission : Cause::kUnavailable,
           .code = failure.code,
           .detail = failure.Text(),
           .session_lost = true};
 }
 
-Hindrance NoWalPosition(const std::string& server) {
+ReplicaProblem NoWalPosition(const std::string& server) {
   return {
-      .needs_person = true,
+      .needs_operator = true,
       .found =
           server +
           " reports no WAL position, so the replica's lag is unknown and reads go to the primary",
@@ -52,10 +52,10 @@ class LsnReader {
  public:
   LsnReader(ConnectOptions options, const char* question)
       : options_(std::move(options)), question_(question) {
-    options_.connect_timeout = options_.finish_timeout = kReplicaPatience;
+    options_.connect_timeout = options_.finish_timeout = kReplicaTimeout;
   }
 
-  std::variant<LogPlace, WorkError> Read() {
+  std::variant<LogPosition, WorkError> Read() {
     refused_ = false;
     if (connection_ == nullptr) {
       auto opened = Connection::Open(options_, Purpose::kFinish);
@@ -75,8 +75,8 @@ class LsnReader {
       refused_ = IsFunctionRefused(failure->code) && failure->code != "55000";
       return GiveUp(*failure);
     }
-    return LogPlace{.position = std::string(std::get<PgResult>(told).Text(0, 0)),
-                    .history = system_};
+    return LogPosition{.position = std::string(std::get<PgResult>(told).Text(0, 0)),
+                       .history = system_};
   }
   // The last Read failed because the server refuses the WAL functions.
   bool refused() const { return refused_; }
@@ -86,7 +86,7 @@ class LsnReader {
  private:
   WorkError GiveUp(const Failure& failure) {
     Close();
-    return Unanswered(failure);
+    return QueryError(failure);
   }
 
   ConnectOptions options_;
@@ -102,7 +102,7 @@ class PostgresReplica final : public Replica {
       : options_(std::move(replica)),
         primary_(std::move(primary), kAskFlushed),
         standby_(options_, kAskReplayed) {
-    options_.connect_timeout = kReplicaPatience;
+    options_.connect_timeout = kReplicaTimeout;
   }
 
   std::variant<std::unique_ptr<WorkSession>, WorkError> OpenReadSession() override {
@@ -111,13 +111,13 @@ class PostgresReplica final : public Replica {
     if (auto* error = std::get_if<WorkError>(&opened)) return std::move(*error);
     auto connection = std::get<std::unique_ptr<Connection>>(std::move(opened));
     const auto facts = connection->Facts();
-    if (const auto* failure = std::get_if<Failure>(&facts)) return Unanswered(*failure);
+    if (const auto* failure = std::get_if<Failure>(&facts)) return QueryError(*failure);
     // This is also what keeps the session from preparing anything.
     if (!std::get<ServerFacts>(facts).in_recovery) {
       return WorkError{.cause = Cause::kUnavailable, .detail = kNoStandby, .session_lost = true};
     }
     if (auto failure = freshness.Learn(*connection, std::get<ServerFacts>(facts)))
-      return Unanswered(*failure);
+      return QueryError(*failure);
     return std::make_unique<PostgresWorkSession>(options_, std::move(connection),
                                                  std::get<ServerFacts>(facts),
                                                  /*positions=*/nullptr, std::move(freshness));
@@ -128,23 +128,25 @@ class PostgresReplica final : public Replica {
     return MakePostgres(options_)->TakeSnapshot(limit, /*of_primary=*/false);
   }
 
-  std::variant<LogPlace, Hindrance> Replayed() override {
+  std::variant<LogPosition, ReplicaProblem> Replayed() override {
     auto read = standby_.Read();
     if (standby_.refused()) return NoWalPosition("the replica");
-    if (const auto* error = std::get_if<WorkError>(&read)) return ReplicaHindrance(*error);
-    if (!std::get<LogPlace>(read).position.empty()) return std::get<LogPlace>(std::move(read));
+    if (const auto* error = std::get_if<WorkError>(&read)) return ProblemOfReplica(*error);
+    if (!std::get<LogPosition>(read).position.empty())
+      return std::get<LogPosition>(std::move(read));
     standby_.Close();
-    return Hindrance{.needs_person = true, .found = kNoStandby, .remedy = kMakeStandby};
+    return ReplicaProblem{.needs_operator = true, .found = kNoStandby, .remedy = kMakeStandby};
   }
 
-  std::variant<LogPlace, Hindrance> Written() override {
+  std::variant<LogPosition, ReplicaProblem> Written() override {
     auto read = primary_.Read();
     if (primary_.refused()) return NoWalPosition("the primary");
-    if (const auto* error = std::get_if<WorkError>(&read)) return PrimaryHindrance(*error);
-    return std::get<LogPlace>(std::move(read));
+    if (const auto* error = std::get_if<WorkError>(&read)) return ProblemOfPrimary(*error);
+    return std::get<LogPosition>(std::move(read));
   }
 
-  std::optional<Hindrance> WhyStranger(const LogPlace& replayed, const LogPlace& written) override {
+  std::optional<ReplicaProblem> WhyNotReplica(const LogPosition& replayed,
+                                              const LogPosition& written) override {
     std::string found;
     if (replayed.history != written.history) {
       found = "it is a standby of another server: its system identifier is " + replayed.history +
@@ -157,7 +159,8 @@ class PostgresReplica final : public Replica {
     }
     primary_.Close();
     standby_.Close();
-    return Hindrance{.needs_person = true, .found = std::move(found), .remedy = kMakeStandby};
+    return ReplicaProblem{
+        .needs_operator = true, .found = std::move(found), .remedy = kMakeStandby};
   }
 
   bool Includes(const std::string& replayed, const std::string& written) const override {

@@ -21,7 +21,7 @@ void VotePositions::Distrust(uint32_t timeline) {
   votes_.erase(votes_.lower_bound({timeline, 0}), votes_.upper_bound({timeline, UINT64_MAX}));
 }
 
-void VotePositions::Saw(const ServerFacts& server) {
+void VotePositions::NotePromotion(const ServerFacts& server) {
   if (!server.took_over_at) return;
   MutexLock lock(mutex_);
   took_over_at_[server.timeline] = *server.took_over_at;

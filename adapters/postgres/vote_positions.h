@@ -39,7 +39,7 @@ class VotePositions {
   // Discards the timeline's votes: another server may write different WAL under the same number.
   void Distrust(uint32_t timeline) EXCLUDES(mutex_);
   // Records the position at which a primary was promoted, which it loses at its next restart.
-  void Saw(const ServerFacts& server) EXCLUDES(mutex_);
+  void NotePromotion(const ServerFacts& server) EXCLUDES(mutex_);
   // A primary on this timeline lists the branch as prepared. Keyed by gid, because xids are reused.
   void Listed(const Gid& gid, uint32_t timeline) EXCLUDES(mutex_);
   bool WasListed(const Gid& gid, uint32_t timeline) const EXCLUDES(mutex_);

@@ -21,13 +21,14 @@ void PostgresWorkSession::Announce(const std::vector<Statement>& statements, boo
   prepare_announced_ = prepare;
 }
 
-bool PostgresWorkSession::MayGoAhead(const StartOptions& options) const {
+bool PostgresWorkSession::MaySendAhead(const StartOptions& options) const {
   if (announced_ == nullptr || announced_->empty() || options.read_only) return false;
   // Behind a pooler nothing stays prepared at the server.
   if (connection_->behind_pooler()) return false;
   // If a session turns out to be lost after everything was sent, it is unknown what ran. So a
   // session that may already be lost sends only BEGIN, and the branch can be retried on another.
-  if (std::chrono::steady_clock::now() - rests_since_ > kSurelyThere || connection_->has_news()) {
+  if (std::chrono::steady_clock::now() - idle_since_ > kTrustedIdleMax ||
+      connection_->has_unread_input()) {
     return false;
   }
   return std::all_of(announced_->begin(), announced_->end(), [&](const Statement& statement) {
@@ -55,7 +56,7 @@ std::optional<Failure> PostgresWorkSession::StartAhead(const Gid& gid,
     for (const std::string& step : order_steps_) pipeline_.AddStep(step);
     for (const std::string& step : StepsToPrepare(server_.has_position())) pipeline_.AddStep(step);
     pipeline_.Add("PREPARE TRANSACTION " + PostgresLiteral(gid), Parameters({}));
-    for (const std::string& step : forget_steps_) pipeline_.AddStep(step);
+    for (const std::string& step : reset_steps_) pipeline_.AddStep(step);
   }
   if (!pipeline_.Send(prepare_announced_))
     return Failure{.message = "the connection is lost", .lost = true};
@@ -107,17 +108,17 @@ PrepareAnswer PostgresWorkSession::PrepareAhead() {
     }
   }
   ahead_.reset();
-  TakeCleaning(&vote);
+  ReadResetResults(&vote);
   return Yes(vote);
 }
 
-void PostgresWorkSession::TakeCleaning(GivenVote* vote) {
+void PostgresWorkSession::ReadResetResults(GivenVote* vote) {
   bool deallocate = pipeline_.full();
   bool cleaned = true;
   // Turning synchronous replication off releases waiting sessions without a warning. Each step is a
   // separate message, before which the server reloads its settings.
   bool still_synchronous = false;
-  for (size_t left = forget_steps_.size(); left > 0 && cleaned; --left) {
+  for (size_t left = reset_steps_.size(); left > 0 && cleaned; --left) {
     auto answer = pipeline_.Next();
     const auto* result = std::get_if<PgResult>(&answer);
     cleaned = result != nullptr;

@@ -37,8 +37,8 @@ PostgresWorkSession::PostgresWorkSession(const ConnectOptions& options,
                                          Freshness freshness)
     : cluster_(options.cluster),
       resource_(options.resource),
-      forget_(ForgetText(options, {server.has_position(), connection->connection_check()})),
-      forget_steps_(ForgetSteps(options, {server.has_position(), connection->connection_check()})),
+      reset_sql_(ResetText(options, {server.has_position(), connection->connection_check()})),
+      reset_steps_(ResetSteps(options, {server.has_position(), connection->connection_check()})),
       server_(server),
       positions_(std::move(positions)),
       connection_(std::move(connection)),
@@ -97,8 +97,8 @@ bool PostgresWorkSession::Clean() {
   failed_.reset();
   if (connection_->lost()) return false;
   pipeline_.Forget();
-  auto answer = connection_->Run("ROLLBACK; " + forget_);
-  rests_since_ = std::chrono::steady_clock::now();
+  auto answer = connection_->Run("ROLLBACK; " + reset_sql_);
+  idle_since_ = std::chrono::steady_clock::now();
   // A session that can't be reset, as after a late cancel, must not run another branch.
   if (const auto* result = std::get_if<PgResult>(&answer)) {
     freshness_.NoteReset(*result);
@@ -136,7 +136,7 @@ std::optional<WorkError> PostgresWorkSession::Start(const Gid& gid, const StartO
   idle_limit_set_ = std::chrono::steady_clock::now();
   order_steps_ = StepsToOrder(options);
   std::optional<Failure> failure;
-  bool ahead = MayGoAhead(options);
+  bool ahead = MaySendAhead(options);
   if (ahead) failure = StartAhead(gid, options);
   if (failure && failure->code == kNoSuchStatement) ahead = !Clean();
   if (!ahead) {
@@ -402,7 +402,7 @@ std::optional<PrepareAnswer> PostgresWorkSession::TryReadOnly() {
   if (!std::get<PgResult>(answer).IsTrue(0, 0)) return std::nullopt;
   // COMMIT and not ROLLBACK: under SERIALIZABLE, reads are valid only if COMMIT succeeds.
   pipeline_.Forget();
-  answer = connection_->Run("COMMIT; " + forget_);
+  answer = connection_->Run("COMMIT; " + reset_sql_);
   if (auto* failure = std::get_if<Failure>(&answer)) {
     return No(Error(CauseOfStatement(failure->code, failure->message), *failure, what));
   }
@@ -418,10 +418,10 @@ std::optional<PrepareAnswer> PostgresWorkSession::TryReadOnly() {
 PrepareAnswer PostgresWorkSession::PrepareWriter() {
   const std::string what = "PREPARE of " + ToString(*gid_);
   pipeline_.Forget();
-  const Answers answers =
-      connection_->RunPrepare((order_steps_.empty() ? "" : Joined(order_steps_) + "; ") +
-                              Joined(StepsToPrepare(server_.has_position())) +
-                              "; PREPARE TRANSACTION " + PostgresLiteral(*gid_) + "; " + forget_);
+  const Answers answers = connection_->RunPrepare(
+      (order_steps_.empty() ? "" : Joined(order_steps_) + "; ") +
+      Joined(StepsToPrepare(server_.has_position())) + "; PREPARE TRANSACTION " +
+      PostgresLiteral(*gid_) + "; " + reset_sql_);
   std::optional<GivenVote> vote;
   bool prepared = false;
   for (const PgResult& result : answers.results) {
@@ -465,7 +465,7 @@ PostgresWorkSession::GivenVote PostgresWorkSession::VoteOf(const PgResult& answe
 PrepareAnswer PostgresWorkSession::Yes(const GivenVote& vote) {
   const std::string what = "PREPARE of " + ToString(*gid_);
   gid_.reset();
-  rests_since_ = std::chrono::steady_clock::now();
+  idle_since_ = std::chrono::steady_clock::now();
   if (connection_->reports().unreplicated) {
     // A failover would lose the branch. A rollback would wait for the same standby, so it is left
     // to the recovery scan.
@@ -506,7 +506,7 @@ bool PostgresWorkSession::Rollback() {
   return Clean();
 }
 
-FinishAnswer PostgresWorkSession::FinishPrepared(Decision, const Evidence&, JournalWord) {
+FinishAnswer PostgresWorkSession::FinishPrepared(Decision, const Evidence&, JournalState) {
   return {.finish = Finish::kRefused,
           .detail = "PostgreSQL detaches a prepared branch from its session: finish " + resource_ +
                     "'s branches on a finish session",

@@ -44,7 +44,7 @@ class PostgresWorkSession final : public WorkSession {
   void Cancel() override { connection_->Cancel(); }
   bool AttachedWhenPrepared() const override { return false; }
   FinishAnswer FinishPrepared(Decision decision, const Evidence& evidence,
-                              JournalWord journal) override;
+                              JournalState journal) override;
 
  private:
   // A name that does not collide with the application's savepoints.
@@ -93,7 +93,7 @@ class PostgresWorkSession final : public WorkSession {
     bool prepare = false;
   };
   // Whether the announced work can be sent in one round trip.
-  bool MayGoAhead(const StartOptions& options) const;
+  bool MaySendAhead(const StartOptions& options) const;
   std::optional<Failure> StartAhead(const Gid& gid, const StartOptions& options);
   std::variant<ResultSet, WorkError> ExecuteAhead(const std::string& sql);
   // A vote and its WAL position.
@@ -104,7 +104,7 @@ class PostgresWorkSession final : public WorkSession {
   PrepareAnswer PrepareAhead();
   // Reads the results of the reset that was sent with PREPARE, and completes `vote` from them. The
   // session is then clean, or lost.
-  void TakeCleaning(GivenVote* vote);
+  void ReadResetResults(GivenVote* vote);
   // Discards the unread results of work sent ahead. Rolls back its branch if that was prepared.
   void DropAhead();
 
@@ -122,8 +122,8 @@ class PostgresWorkSession final : public WorkSession {
 
   const std::string cluster_;
   const std::string resource_;
-  const std::string forget_;                     // The SQL that resets the session,
-  const std::vector<std::string> forget_steps_;  // and the shorter form after a PREPARE.
+  const std::string reset_sql_;                 // The SQL that resets the session,
+  const std::vector<std::string> reset_steps_;  // and the shorter form after a PREPARE.
   const ServerFacts server_;  // Read at login: a primary is never demoted during a session.
   const std::shared_ptr<VotePositions> positions_;
   std::unique_ptr<Connection> connection_;
@@ -131,7 +131,7 @@ class PostgresWorkSession final : public WorkSession {
   Freshness freshness_;
   const std::vector<Statement>* announced_ = nullptr;  // Until Start.
   bool prepare_announced_ = false;
-  MonotonicTime rests_since_ = std::chrono::steady_clock::now();
+  MonotonicTime idle_since_ = std::chrono::steady_clock::now();
   std::optional<Ahead> ahead_;
 
   std::optional<Gid> gid_;  // The open branch.

@@ -50,7 +50,7 @@ StatementResult PostgresWorkSession::ReadCursor(Cursor& cursor, const Statement&
     bool wanted = !first || sink.Columns(ColumnsOf(rows));
     for (int row = 0; wanted && row < rows.rows(); ++row) wanted = sink.Row(ValuesOf(rows, row));
     // The query's functions may have done an unknown part of their work.
-    if (!wanted) return {.error = FailStatement(NotWanted(what), false)};
+    if (!wanted) return {.error = FailStatement(RowsRejected(what), false)};
   }
   auto closed = cursor.Close();
   if (auto* failure = std::get_if<Failure>(&closed)) {
@@ -81,7 +81,7 @@ StatementResult PostgresWorkSession::StreamDirectly(const Statement& statement, 
       });
   auto* error = std::get_if<WorkError>(&answer);
   if (!wanted && (error == nullptr || !error->session_lost)) {
-    return {.error = FailStatement(NotWanted("statement of " + ToString(*gid_)), false)};
+    return {.error = FailStatement(RowsRejected("statement of " + ToString(*gid_)), false)};
   }
   if (error != nullptr) return {.error = std::move(*error)};
   const auto& result = std::get<PgResult>(answer);

@@ -64,7 +64,7 @@ inline constexpr std::string_view kUnexplainedAbsence =
 
 // What the agent's journal knows about a branch before a verb is sent (evidence (3) of
 // docs/internals/protocols.md, "Heuristic outcomes").
-enum class JournalWord : uint8_t {
+enum class JournalState : uint8_t {
   kNothing,
   kWill,  // We sent its commit, or were about to before a restart: absent means "done by us".
   kDone,

@@ -33,7 +33,7 @@ void Absence::Claimed(const std::string& agent, link::BranchState state) {
   const bool first = answered_.insert(agent).second;
   if (state == link::BranchState::kHazard) return;
   if (commit_ && state == link::BranchState::kCommitting) {
-    if (first && finisher_.empty() && !told_late_.contains(agent)) finisher_ = agent;
+    if (first && finisher_.empty() && !late_commit_agents_.contains(agent)) finisher_ = agent;
   } else if (state != decided()) {
     contradicted_ = true;
   } else if (first && !confirmed_) {

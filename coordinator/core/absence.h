@@ -26,7 +26,7 @@ class Absence {
   // The agent found the branch absent, so no later claim of that agent counts.
   void Reported(const std::string& agent) { answered_.insert(agent); }
   // The agent may receive COMMIT after the absence was reported, so its WILL proves nothing.
-  void ToldLate(const std::string& agent) { told_late_.insert(agent); }
+  void NoteLateCommit(const std::string& agent) { late_commit_agents_.insert(agent); }
   // `state`: as in link::Claim, or kCommitting for WILL alone.
   // Only an agent's first answer counts in favor of the decision.
   void Claimed(const std::string& agent, link::BranchState state);
@@ -52,7 +52,7 @@ class Absence {
   bool contradicted_ = false;
   bool confirmed_ = false;
   std::string finisher_;
-  std::set<std::string> told_late_;
+  std::set<std::string> late_commit_agents_;
   std::set<std::string> answered_;
 };
 

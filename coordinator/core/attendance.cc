@@ -2,14 +2,14 @@
 
 namespace assent::coordinator {
 
-void Attendance::Came(Client client) {
+void ClientLiveness::NoteConnected(Client client) {
   State& state = clients_[client];
   ++state.connections;
   state.leaving = false;
   state.missed_at.reset();
 }
 
-std::optional<MonotonicTime> Attendance::Went(Client client, MonotonicTime now) {
+std::optional<MonotonicTime> ClientLiveness::NoteDisconnected(Client client, MonotonicTime now) {
   auto it = clients_.find(client);
   if (it == clients_.end() || --it->second.connections > 0) return std::nullopt;
   if (it->second.leaving || grace_ == Duration::zero()) {
@@ -19,12 +19,12 @@ std::optional<MonotonicTime> Attendance::Went(Client client, MonotonicTime now) 
   return it->second.missed_at = now + grace_;
 }
 
-void Attendance::Dismissed(Client client) {
+void ClientLiveness::NoteClosedByServer(Client client) {
   auto it = clients_.find(client);
   if (it != clients_.end() && --it->second.connections <= 0) clients_.erase(it);
 }
 
-void Attendance::SaidGoodbye(Client client) {
+void ClientLiveness::NoteCleanShutdown(Client client) {
   auto it = clients_.find(client);
   if (it == clients_.end()) return;
   if (it->second.connections > 0) {
@@ -34,7 +34,7 @@ void Attendance::SaidGoodbye(Client client) {
   }
 }
 
-std::vector<Attendance::Client> Attendance::TakeVanished(MonotonicTime now) {
+std::vector<ClientLiveness::Client> ClientLiveness::TakeDeadClients(MonotonicTime now) {
   std::vector<Client> vanished;
   for (auto it = clients_.begin(); it != clients_.end();) {
     const std::optional<MonotonicTime> at = it->second.missed_at;

@@ -11,22 +11,22 @@
 
 namespace assent::coordinator {
 
-class Attendance {
+class ClientLiveness {
  public:
   // A random id chosen by the client.
   using Client = uint64_t;
 
   // A client that stays disconnected for `grace` is declared dead. Zero disables this.
-  explicit Attendance(Duration grace) : grace_(grace) {}
+  explicit ClientLiveness(Duration grace) : grace_(grace) {}
 
   // The client opened a connection.
-  void Came(Client client);
+  void NoteConnected(Client client);
   // A connection closed. If a grace period starts, returns when to call TakeDeadClients.
-  std::optional<MonotonicTime> Went(Client client, MonotonicTime now);
+  std::optional<MonotonicTime> NoteDisconnected(Client client, MonotonicTime now);
   // Like NoteDisconnected, but this node closed the connection, so no grace period starts.
-  void Dismissed(Client client);
+  void NoteClosedByServer(Client client);
   // The client reported a clean shutdown. It is not declared dead unless it connects again.
-  void SaidGoodbye(Client client);
+  void NoteCleanShutdown(Client client);
 
   bool IsConnected(Client client) const {
     const auto it = clients_.find(client);
@@ -34,7 +34,7 @@ class Attendance {
   }
 
   // Returns the dead clients and forgets them, so each is reported once.
-  std::vector<Client> TakeVanished(MonotonicTime now);
+  std::vector<Client> TakeDeadClients(MonotonicTime now);
 
  private:
   struct State {

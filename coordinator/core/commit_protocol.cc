@@ -17,7 +17,7 @@ std::vector<Action> CommitProtocol::Step(const Event& event) {
         if constexpr (requires { this->On(e); }) {
           return On(e);
         } else {
-          return TakeOwn(event);
+          return OnProtocolEvent(event);
         }
       },
       event);
@@ -43,10 +43,10 @@ const Gid* CommitProtocol::RegisteredAs(const RegistrationId& id) const {
 }
 
 bool CommitProtocol::IsVoid(const Gid& gid) const {
-  return WasGivenOut(gid) && gid.bqual.attempt < branches_[gid.bqual.branch].gid.bqual.attempt;
+  return WasIssued(gid) && gid.bqual.attempt < branches_[gid.bqual.branch].gid.bqual.attempt;
 }
 
-bool CommitProtocol::WasGivenOut(const Gid& gid) const {
+bool CommitProtocol::WasIssued(const Gid& gid) const {
   if (gid.gtrid != gtrid_ || gid.bqual.branch >= branches_.size()) return false;
   Bqual newest = branches_[gid.bqual.branch].gid.bqual;
   if (gid.bqual.attempt == 0 || gid.bqual.attempt > newest.attempt) return false;
@@ -96,7 +96,7 @@ const Gid& CommitProtocol::Add(const NewBranch& asked) {
 // scan finds it.
 // Model: RegisterAgain.
 std::vector<Action> CommitProtocol::RegisterAgain(const Register& event) {
-  if (!WasGivenOut(*event.again) || event.again->bqual.resource != event.branch.resource) {
+  if (!WasIssued(*event.again) || event.again->bqual.resource != event.branch.resource) {
     return {RefuseRegistration{event.id, RegistrationRefusal::kUnknownBranch}};
   }
   Branch& branch = branches_[event.again->bqual.branch];
@@ -123,7 +123,7 @@ std::vector<Action> CommitProtocol::On(const CommitAsked& event) {
   if (first) {
     for (Branch& branch : branches_) branch.phase = BranchPhase::kPreparing;
   }
-  if (TakesTickets()) {
+  if (AcceptsTickets()) {
     for (const Ticket& ticket : event.tickets) Count(ticket);
   }
   std::vector<Action> actions = DecideIfAllVoted();
@@ -132,7 +132,7 @@ std::vector<Action> CommitProtocol::On(const CommitAsked& event) {
     if (branch.phase != BranchPhase::kPreparing) continue;
     actions.push_back(SendPrepare{branch.gid, branch.app_held});
   }
-  for (Action& action : Prepared()) actions.push_back(std::move(action));
+  for (Action& action : OnVotesRequested()) actions.push_back(std::move(action));
   return actions;
 }
 
@@ -227,7 +227,7 @@ std::vector<Action> CommitProtocol::On(const PrepareTimedOut& event) {
 std::vector<Action> CommitProtocol::On(const VoteReceived& event) {
   Branch* branch = Find(event.gid);
   if (branch == nullptr) return {};
-  if (!MayStillAbort()) return TakeOwn(event);
+  if (!MayStillAbort()) return OnProtocolEvent(event);
   if (!MayVote(*branch, event.agent_incarnation)) return {};
   if (event.vote == Vote::kNo) {
     branch->phase = BranchPhase::kFailed;

@@ -250,15 +250,15 @@ class CommitProtocol {
   CommitProtocol(Mode mode, Gtrid gtrid, std::string client_key);
 
   // Called right after the votes of all branches were requested.
-  virtual std::vector<Action> Prepared() { return {}; }
+  virtual std::vector<Action> OnVotesRequested() { return {}; }
   // Whether a ticket (a YES that an agent returned to a caller) counts as a vote.
-  virtual bool TakesTickets() const { return true; }
+  virtual bool AcceptsTickets() const { return true; }
   // Called when every writing branch has voted YES. `decision` lists them, and is not empty.
   virtual std::vector<Action> Decide(Decision decision) = 0;
   // As Settle::to_end.
   virtual std::optional<Decision> ToEnd() const { return std::nullopt; }
   // Handles protocol-specific events, such as the result of the proposal made by Decide.
-  virtual std::vector<Action> TakeOwn(const Event& event) = 0;
+  virtual std::vector<Action> OnProtocolEvent(const Event& event) = 0;
 
   static bool MayVote(const Branch& branch, uint64_t agent_incarnation);
   void set_phase(Phase phase) { phase_ = phase; }
@@ -283,7 +283,7 @@ class CommitProtocol {
   // Aborts if that is still possible, and names the newest branch on `resource` as the cause.
   std::vector<Action> AbortAt(const std::string& resource, AbortReason reason);
   Branch* Find(const Gid& gid);
-  bool WasGivenOut(const Gid& gid) const;
+  bool WasIssued(const Gid& gid) const;
   const Gid& Add(const NewBranch& asked);
   std::vector<Action> RegisterAgain(const Register& event);
   void Count(const Ticket& ticket);

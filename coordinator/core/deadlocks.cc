@@ -74,7 +74,7 @@ std::vector<std::vector<Deadlocks::Step>> Deadlocks::Proved(
           Drop({*youngest}, &lasting);
           break;
         }
-        BeginWithVictim(left, &cycle);
+        RotateVictimToFront(left, &cycle);
         left.erase(cycle.front().waiter);
         Drop({cycle.front().waiter}, &lasting);
         deadlocks.push_back(std::move(cycle));
@@ -171,7 +171,7 @@ std::vector<Deadlocks::Step> Deadlocks::CycleThrough(const Gtrid& first, const G
 
 // A transaction that is merely ahead in a lock's queue also blocks others, but aborting it would
 // not help. One that waits in one database and blocks a transaction in another holds a lock there.
-void Deadlocks::BeginWithVictim(const Ranks& ranks, std::vector<Step>* cycle) {
+void Deadlocks::RotateVictimToFront(const Ranks& ranks, std::vector<Step>* cycle) {
   auto victim = cycle->end();
   auto before = cycle->end() - 1;
   for (auto one = cycle->begin(); one != cycle->end(); before = one++) {

@@ -103,7 +103,7 @@ class Deadlocks {
   static std::vector<Step> CycleThrough(const Gtrid& first, const Graph& graph);
   // Rotates the victim to the front. `cycle` starts with its youngest transaction, which stays
   // first if the whole cycle is in one database.
-  static void BeginWithVictim(const Ranks& ranks, std::vector<Step>* cycle);
+  static void RotateVictimToFront(const Ranks& ranks, std::vector<Step>* cycle);
 
   std::map<Source, Seen> seen_;
   uint64_t round_;

@@ -28,8 +28,8 @@ const std::optional<GroupStart>& DecisionTable::group() const {
   return state_.group && state_.group->incarnation != 0 ? state_.group : kNone;
 }
 
-ApplyAnswer DecisionTable::WhyNot(Term term, const Gtrid& gtrid,
-                                  const std::string& client_key) const {
+ApplyAnswer DecisionTable::CheckLoggable(Term term, const Gtrid& gtrid,
+                                         const std::string& client_key) const {
   if (!IsOurs(gtrid)) return ApplyAnswer::kForeign;
   // Only the term that issued a gtrid may decide it, because a leader of a later term may already
   // have presumed it aborted. `term` is the term of the entry: an entry proposed in term 5 is valid
@@ -41,7 +41,7 @@ ApplyAnswer DecisionTable::WhyNot(Term term, const Gtrid& gtrid,
   if (state_.unfinished.contains(gtrid) || state_.ended.Has(position)) {
     return ApplyAnswer::kAlreadyDecided;
   }
-  if (state_.ended.Forgot(position)) return ApplyAnswer::kForgotten;
+  if (state_.ended.IsForgotten(position)) return ApplyAnswer::kForgotten;
   if (client_key.empty()) return ApplyAnswer::kAccepted;
   const bool taken = state_.keys.contains(client_key) || begun_keys_.contains(client_key) ||
                      state_.archived_keys.Contains(client_key);
@@ -60,7 +60,7 @@ size_t DecisionTable::KeysMax() const {
                         : std::min(limits_.keys_max, limits_.unarchived_keys_max);
 }
 
-void DecisionTable::Keep(const std::string& client_key, const Gtrid& gtrid) {
+void DecisionTable::StoreKey(const std::string& client_key, const Gtrid& gtrid) {
   if (client_key.empty()) return;
   if (state_.keys.size() >= limits_.recent_keys_max && ArchivesKeys()) {
     state_.archived_keys.Add(std::exchange(state_.keys, {}));
@@ -73,9 +73,9 @@ void DecisionTable::Keep(const std::string& client_key, const Gtrid& gtrid) {
 ApplyAnswer DecisionTable::On(Term term, const Decision& record) {
   const Mode mode = record.branches.empty() ? Mode::kTwoPhase : record.branches.front().bqual.mode;
   if (mode == Mode::kQuorum || mode == Mode::kParallel) return Learn(record);
-  const ApplyAnswer answer = WhyNot(term, record.gtrid, record.client_key);
+  const ApplyAnswer answer = CheckLoggable(term, record.gtrid, record.client_key);
   if (answer != ApplyAnswer::kAccepted) return answer;
-  Keep(record.client_key, record.gtrid);
+  StoreKey(record.client_key, record.gtrid);
   state_.unfinished.emplace(record.gtrid, Unfinished{.decision = record});
   state_.histories.Add(record);
   state_.ended.NoteDecided(PositionOf(record.gtrid));
@@ -86,7 +86,7 @@ ApplyAnswer DecisionTable::On(Term term, const Decision& record) {
 
 ApplyAnswer DecisionTable::On(Term term, const QuorumBegin& record) {
   if (state_.begun.contains(record.gtrid)) return ApplyAnswer::kAlreadyDecided;
-  const ApplyAnswer answer = WhyNot(term, record.gtrid, record.client_key);
+  const ApplyAnswer answer = CheckLoggable(term, record.gtrid, record.client_key);
   if (answer != ApplyAnswer::kAccepted) return answer;
   state_.begun.emplace(record.gtrid, Begun{.begin = record});
   if (!record.client_key.empty()) begun_keys_.emplace(record.client_key, record.gtrid);
@@ -125,11 +125,11 @@ std::optional<quorum::Answer> DecisionTable::GroupAnswers(const QuorumAsked& ask
 ApplyAnswer DecisionTable::Learn(const Decision& record) {
   if (state_.begun.erase(record.gtrid) == 0) {
     // A duplicate record.
-    return Look(record.gtrid) == Word::kNoRecord ? ApplyAnswer::kNotFound
-                                                 : ApplyAnswer::kAlreadyDecided;
+    return LoggedStateOf(record.gtrid) == LoggedState::kNoRecord ? ApplyAnswer::kNotFound
+                                                                 : ApplyAnswer::kAlreadyDecided;
   }
   begun_keys_.erase(record.client_key);
-  Keep(record.client_key, record.gtrid);
+  StoreKey(record.client_key, record.gtrid);
   state_.unfinished.emplace(record.gtrid, Unfinished{.decision = record});
   state_.histories.Add(record);
   state_.ended.NoteDecided(PositionOf(record.gtrid));
@@ -295,7 +295,7 @@ ApplyAnswer DecisionTable::On(Term, const Tick& record) {
   if (state_.ended.watermark) state_.one_phase.ForgetBefore(*state_.ended.watermark);
   if (state_.ticks > keys) state_.archived_keys.ExpireBefore(state_.ticks - keys);
   for (auto& [incarnation, ended] : state_.older) ended.Tick(state_.ticks, outcomes);
-  std::erase_if(state_.older, [](const auto& one) { return one.second.Spent(); });
+  std::erase_if(state_.older, [](const auto& one) { return one.second.AllExpired(); });
   while (!keys_by_age_.empty() && keys_by_age_.front().first + keys < state_.ticks) {
     state_.keys.erase(keys_by_age_.front().second);
     keys_by_age_.pop_front();
@@ -303,16 +303,17 @@ ApplyAnswer DecisionTable::On(Term, const Tick& record) {
   return ApplyAnswer::kAccepted;
 }
 
-DecisionTable::Word DecisionTable::Look(const Gtrid& gtrid) const {
-  if (state_.unfinished.contains(gtrid)) return Word::kUnfinished;
+DecisionTable::LoggedState DecisionTable::LoggedStateOf(const Gtrid& gtrid) const {
+  if (state_.unfinished.contains(gtrid)) return LoggedState::kUnfinished;
   if (const Begun* begun = FindBegun(gtrid)) {
-    return begun->aborted ? Word::kNoRecord : Word::kBegun;
+    return begun->aborted ? LoggedState::kNoRecord : LoggedState::kBegun;
   }
-  if (!IsOfOurGroup(gtrid)) return Word::kNoRecord;
+  if (!IsOfOurGroup(gtrid)) return LoggedState::kNoRecord;
   const Position position = PositionOf(gtrid);
   const EndedTransactions* ended = EndedOf(gtrid);
-  if (ended != nullptr && ended->Has(position)) return Word::kEnded;
-  return IsOurs(gtrid) && !ended->Forgot(position) ? Word::kNoRecord : Word::kForgotten;
+  if (ended != nullptr && ended->Has(position)) return LoggedState::kEnded;
+  return IsOurs(gtrid) && !ended->IsForgotten(position) ? LoggedState::kNoRecord
+                                                        : LoggedState::kForgotten;
 }
 
 const DecisionTable::Unfinished* DecisionTable::Find(const Gtrid& gtrid) const {

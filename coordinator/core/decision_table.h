@@ -169,7 +169,7 @@ class DecisionTable {
     std::map<uint64_t, EndedTransactions> older;
     std::map<std::string, Key> keys;  // The most recent idempotency keys.
     KeyArchive archived_keys;
-    OperatorActs acts;
+    AuditState acts;
     NamedLocks locks;
     std::vector<MoreGroups> more_groups;  // In ascending order of count.
     GroupLayout layout;                   // The newest; only in group 0.
@@ -189,7 +189,7 @@ class DecisionTable {
   ApplyAnswer Apply(Term term, const Record& record);
 
   // The logged state of a gtrid of this group.
-  enum class Word {
+  enum class LoggedState {
     kNoRecord,    // No record exists, or an abort is logged.
     kBegun,       // A three-phase or parallel commit, whose outcome depends on its voters.
     kUnfinished,  // Committed; Find() has the decision.
@@ -198,7 +198,7 @@ class DecisionTable {
     // or of another incarnation and without a record.
     kForgotten,
   };
-  Word Look(const Gtrid& gtrid) const;
+  LoggedState LoggedStateOf(const Gtrid& gtrid) const;
   const Unfinished* Find(const Gtrid& gtrid) const;
   const Begun* FindBegun(const Gtrid& gtrid) const;
   // The ended transactions of the gtrid's incarnation. Null if none are stored, or the gtrid is of
@@ -275,9 +275,9 @@ class DecisionTable {
   void Finish(std::map<Gtrid, Unfinished>::iterator it);  // Keeps only the outcome.
   void ReleaseLocksOf(const Gtrid& gtrid);
   // Why the transaction can't be logged in this term; kAccepted if it can.
-  ApplyAnswer WhyNot(Term term, const Gtrid& gtrid, const std::string& client_key) const;
+  ApplyAnswer CheckLoggable(Term term, const Gtrid& gtrid, const std::string& client_key) const;
   bool ArchivesKeys() const;
-  void Keep(const std::string& client_key, const Gtrid& gtrid);
+  void StoreKey(const std::string& client_key, const Gtrid& gtrid);
 
   const TableLimits limits_;
   State state_;

@@ -13,7 +13,7 @@ constexpr uint64_t kWordBits = 64;
 }  // namespace
 
 bool EndedTransactions::Has(Position position) const {
-  if (Forgot(position)) return false;
+  if (IsForgotten(position)) return false;
   auto epoch = bits.find(position.epoch);
   if (epoch == bits.end()) return false;
   auto word = epoch->second.find(position.seq / kWordBits);
@@ -71,7 +71,7 @@ void EndedTransactions::Add(const Decision& decision) {
   const Position position = PositionOf(decision.gtrid);
   // A transaction that the watermark has passed was kept only while unfinished, and is now
   // forgotten.
-  if (Forgot(position)) return;
+  if (IsForgotten(position)) return;
   bits[position.epoch][position.seq / kWordBits] |= uint64_t{1} << position.seq % kWordBits;
   for (const DecidedBranch& branch : decision.branches) {
     if (branch.bqual.attempt != 1) attempts[position][branch.bqual.branch] = branch.bqual.attempt;
@@ -91,7 +91,7 @@ void EndedTransactions::Tick(uint64_t ticks, uint64_t retention) {
 }
 
 void EndedTransactions::ForgetUpTo(Position position) {
-  if (Forgot(position)) return;
+  if (IsForgotten(position)) return;
   watermark = position;
   bits.erase(bits.begin(), bits.lower_bound(position.epoch));
   if (auto epoch = bits.find(position.epoch); epoch != bits.end()) {

@@ -32,7 +32,7 @@ struct EndedTransactions {
   bool operator==(const EndedTransactions&) const = default;
 
   // Whether `position` is at or below the watermark, so that its outcome is no longer known.
-  bool Forgot(Position position) const { return watermark && position <= *watermark; }
+  bool IsForgotten(Position position) const { return watermark && position <= *watermark; }
   // Whether the transaction has committed and ended, and is not forgotten.
   bool Has(Position position) const;
   // The attempt of this branch that an ended transaction committed; 0: none.
@@ -49,7 +49,7 @@ struct EndedTransactions {
   // Advances the watermark to the newest position decided by tick `ticks - retention`.
   void Tick(uint64_t ticks, uint64_t retention);
   // Whether the watermark has passed every decision.
-  bool Spent() const { return !newest || Forgot(*newest); }
+  bool AllExpired() const { return !newest || IsForgotten(*newest); }
 
  private:
   void ForgetUpTo(Position position);

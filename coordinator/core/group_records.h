@@ -56,11 +56,11 @@ struct KeysMoved {
 };
 
 // Identifies one commit barrier that group 0 requests of all groups. Later ids are greater.
-struct HoldId {
+struct BarrierId {
   uint64_t term = 0;  // Of group 0.
   uint64_t number = 0;
 
-  auto operator<=>(const HoldId&) const = default;
+  auto operator<=>(const BarrierId&) const = default;
 };
 
 // A message from this group's leader to another group's, which reads it from its local replica of
@@ -82,7 +82,7 @@ struct GroupNote {
 
   Kind kind = Kind::kWatch;
   std::vector<Gtrid> gtrids{};  // kDeadlock: the victim; twice if it waits for itself.
-  HoldId hold{};
+  BarrierId hold{};
   std::string resource{};
   std::string message{};
   std::vector<uint64_t> ages_us{};  // kAges: one for each of `gtrids`.

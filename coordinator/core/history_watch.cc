@@ -9,7 +9,7 @@ namespace {
 
 using Observer = HistoryWatch::Observer;
 
-constexpr std::chrono::milliseconds kAwayCheckInterval{250};
+constexpr std::chrono::milliseconds kRecheckInterval{250};
 constexpr std::chrono::seconds kLostCheckTimeout{60};
 constexpr std::chrono::seconds kWriteRetry{30};
 
@@ -38,7 +38,7 @@ void HistoryWatch::Recheck(uint64_t link) {
   if (found == observers_.end()) return;
   Observer& observer = found->second;
   observer.due = {};
-  if (observer.standing == Standing::kAway || observer.standing == Standing::kStandby) {
+  if (observer.standing == Standing::kUnavailable || observer.standing == Standing::kStandby) {
     observer.standing = Standing::kUnchecked;
   }
 }
@@ -97,7 +97,8 @@ void HistoryWatch::NoteGeneration(const ResourceHistory* history) {
   for (auto& [link, observer] : observers_) {
     observer.due = {};
     observer.candidate_since = 0;
-    if (observer.standing == Standing::kAway || observer.standing == Standing::kStandby) continue;
+    if (observer.standing == Standing::kUnavailable || observer.standing == Standing::kStandby)
+      continue;
     const bool chosen = history != nullptr && Continues(*history, {}, observer.report);
     SetStanding(observer, chosen ? Standing::kServing : Standing::kUnchecked, "");
   }
@@ -107,15 +108,15 @@ void HistoryWatch::Classify(const Context& context, const ResourceHistory* histo
                             Observer& observer) {
   if (observer.waiting && context.now >= observer.asked_at + kAnswerTimeout &&
       observer.standing != Standing::kRefused) {
-    SetStanding(observer, Standing::kAway, "the database has not answered a check in time");
+    SetStanding(observer, Standing::kUnavailable, "the database has not answered a check in time");
   }
   if (observer.write_failed < context.now - kWriteRetry) observer.write_failed.reset();
   if (!std::exchange(observer.unread, false)) return;
   const history::Report& report = observer.report;
   const ServerCheck& check = observer.check;
   if (!report.problem.empty()) {
-    if (!report.standby) observer.due = std::min(observer.due, context.now + kAwayCheckInterval);
-    return SetStanding(observer, report.standby ? Standing::kStandby : Standing::kAway,
+    if (!report.standby) observer.due = std::min(observer.due, context.now + kRecheckInterval);
+    return SetStanding(observer, report.standby ? Standing::kStandby : Standing::kUnavailable,
                        report.problem);
   }
   if (check.generation != generation_) return;  // NoteGeneration has made another check due.
@@ -125,7 +126,7 @@ void HistoryWatch::Classify(const Context& context, const ResourceHistory* histo
     if (!report.table_problem.empty()) observer.write_failed = context.now;
     // An earlier leader wrote a mark with this number and did not log it. Retry with a higher one.
     if (report.row != check.query.write && report.table_problem.empty()) {
-      marks_at_ = context.now + kAwayCheckInterval;
+      marks_at_ = context.now + kRecheckInterval;
       return;
     }
     written_ = MarkWritten(*history, check, report);

@@ -67,19 +67,19 @@ AgentAnswer AnswerAgent(const Gid& gid, const NodeView& node, Live live,
       break;
   }
   if (IsOfLaterLeader(gtrid, node)) return AgentAnswer::kRetry;
-  switch (table.Look(gtrid)) {
-    case DecisionTable::Word::kForgotten:
+  switch (table.LoggedStateOf(gtrid)) {
+    case DecisionTable::LoggedState::kForgotten:
       // Never ABORT: the transaction may have committed, and a restore of the database may have
       // left the branch prepared again.
       return MutantOn(Mutant::kForgottenIsAbort) ? AgentAnswer::kAbort : AgentAnswer::kHazard;
-    case DecisionTable::Word::kUnfinished:
-    case DecisionTable::Word::kEnded:
+    case DecisionTable::LoggedState::kUnfinished:
+    case DecisionTable::LoggedState::kEnded:
       if (!table.ListsCommit(gid)) return AgentAnswer::kAbort;
       return live == Live::kLeftToApp ? AgentAnswer::kLeftToApp : AgentAnswer::kCommit;
-    case DecisionTable::Word::kBegun:
+    case DecisionTable::LoggedState::kBegun:
       if (!MutantOn(Mutant::kQuorumPresumesAbort)) return AgentAnswer::kPending;
       break;
-    case DecisionTable::Word::kNoRecord:
+    case DecisionTable::LoggedState::kNoRecord:
       break;
   }
   switch (live) {
@@ -107,22 +107,23 @@ ClientAnswer AnswerClient(const Gtrid& gtrid, const NodeView& node, Live live,
     case Origin::kForeign:
       return ClientAnswer::kForeign;
     case Origin::kOtherIncarnation:
-      return table.Look(gtrid) == DecisionTable::Word::kForgotten ? ClientAnswer::kUnknown
-                                                                  : ClientAnswer::kCommitted;
+      return table.LoggedStateOf(gtrid) == DecisionTable::LoggedState::kForgotten
+                 ? ClientAnswer::kUnknown
+                 : ClientAnswer::kCommitted;
     case Origin::kOurs:
       break;
   }
   if (IsOfLaterLeader(gtrid, node)) return ClientAnswer::kRetry;
-  switch (table.Look(gtrid)) {
-    case DecisionTable::Word::kForgotten:
+  switch (table.LoggedStateOf(gtrid)) {
+    case DecisionTable::LoggedState::kForgotten:
       return MutantOn(Mutant::kForgottenIsAbort) ? ClientAnswer::kAborted : ClientAnswer::kExpired;
-    case DecisionTable::Word::kUnfinished:
-    case DecisionTable::Word::kEnded:
+    case DecisionTable::LoggedState::kUnfinished:
+    case DecisionTable::LoggedState::kEnded:
       return ClientAnswer::kCommitted;
-    case DecisionTable::Word::kBegun:
+    case DecisionTable::LoggedState::kBegun:
       if (!MutantOn(Mutant::kQuorumPresumesAbort)) return ClientAnswer::kPending;
       break;
-    case DecisionTable::Word::kNoRecord:
+    case DecisionTable::LoggedState::kNoRecord:
       break;
   }
   if (live == Live::kProposed && MutantOn(Mutant::kAbortWhileProposing)) {

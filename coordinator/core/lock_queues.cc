@@ -13,7 +13,7 @@ constexpr std::chrono::seconds kRetry{1};
 constexpr std::chrono::seconds kConfirmTimeout{2};
 // A new leader may have missed the last renewals at its predecessor, which can keep answering until
 // it notices that it has lost leadership.
-constexpr std::chrono::milliseconds kTakeOver{500};
+constexpr std::chrono::milliseconds kTakeoverMargin{500};
 
 LockOwner ClientOf(uint64_t client) { return {.client = client}; }
 LockOwner OwnerOf(const Gtrid& gtrid) { return {.transaction = gtrid}; }
@@ -22,7 +22,7 @@ LockOwner OwnerOf(const Gtrid& gtrid) { return {.transaction = gtrid}; }
 
 // ---- Calls --------------------------------------------------------------------------------------
 
-void LockQueues::Acquire(Call call, Wish wish, MonotonicTime until, MonotonicTime now) {
+void LockQueues::Acquire(Call call, LockRequest wish, MonotonicTime until, MonotonicTime now) {
   const std::string name = wish.name;
   const LockOwner owner = wish.owner;
   const NamedLocks::Holder* holder = locks_.FindHolder(name, owner);
@@ -31,15 +31,15 @@ void LockQueues::Acquire(Call call, Wish wish, MonotonicTime until, MonotonicTim
     return;
   }
   if (owner.client == 0) asked_by_[owner.transaction].insert(name);
-  if (leases_.contains(owner.client)) Keep(owner.client, now + lease_);
+  if (leases_.contains(owner.client)) SetLeaseExpiry(owner.client, now + lease_);
   Queue& queue = queues_[name];
   const auto found =
-      std::find_if(queue.waiters.begin(), queue.waiters.end(), [&](const InQueue& one) {
+      std::find_if(queue.waiters.begin(), queue.waiters.end(), [&](const QueueEntry& one) {
         // If all callers have given up, the lock is released as soon as it is granted.
         const bool abandoned = one.proposed && one.calls.empty();
         return one.waiter.wish.owner == owner && !abandoned;
       });
-  const Asked asked{call, until, wish.confirms_grant ? now : MonotonicTime::max()};
+  const PendingCall asked{call, until, wish.confirms_grant ? now : MonotonicTime::max()};
   if (found == queue.waiters.end()) {
     queue.waiters.push_back({.waiter = {std::move(wish), now, call}, .calls = {asked}});
   } else if (found->waiter.wish.shared && !wish.shared) {
@@ -49,32 +49,33 @@ void LockQueues::Acquire(Call call, Wish wish, MonotonicTime until, MonotonicTim
     found->calls.push_back(asked);
   }
   due_.insert({{until, call}, name});
-  Go(name, &queue);
+  ProposeChanges(name, &queue);
 }
 
 void LockQueues::Release(Call call, const std::string& name, const LockOwner& owner) {
   Queue& queue = queues_[name];
   // A release also ends the owner's wait for the lock.
-  for (InQueue& one : queue.waiters) {
+  for (QueueEntry& one : queue.waiters) {
     if (one.waiter.wish.owner != owner) continue;
-    for (const Asked& asked : std::exchange(one.calls, {})) Say(asked, name, Result::kReleased);
+    for (const PendingCall& asked : std::exchange(one.calls, {}))
+      AnswerCall(asked, name, Result::kReleased);
   }
   std::erase_if(queue.waiters,
-                [](const InQueue& one) { return one.calls.empty() && !one.proposed; });
-  const auto found = std::find_if(queue.leavers.begin(), queue.leavers.end(),
-                                  [&](const Leaver& one) { return one.owner == owner; });
-  if (found != queue.leavers.end()) {
+                [](const QueueEntry& one) { return one.calls.empty() && !one.proposed; });
+  const auto found = std::find_if(queue.releases.begin(), queue.releases.end(),
+                                  [&](const PendingRelease& one) { return one.owner == owner; });
+  if (found != queue.releases.end()) {
     found->calls.push_back(call);
   } else {
-    queue.leavers.push_back({.owner = owner, .calls = {call}});
+    queue.releases.push_back({.owner = owner, .calls = {call}});
   }
-  Go(name, &queue);
+  ProposeChanges(name, &queue);
   EraseIfIdle(name);
 }
 
 bool LockQueues::Renew(uint64_t client, MonotonicTime now) {
   if (!leases_.contains(client)) return false;
-  if (!MutantOn(Mutant::kLeaseNotRenewed)) Keep(client, now + lease_);
+  if (!MutantOn(Mutant::kLeaseNotRenewed)) SetLeaseExpiry(client, now + lease_);
   return true;
 }
 
@@ -106,26 +107,26 @@ uint64_t LockQueues::StateOf(const std::string& name) const {
 
 // Only applied records count. Each lock therefore has at most one record in flight, which contains
 // its releases and its next grants.
-void LockQueues::Go(const std::string& name, Queue* queue) {
+void LockQueues::ProposeChanges(const std::string& name, Queue* queue) {
   if (queue->busy) return;
   const NamedLocks::Holders* held = locks_.Find(name);
   NamedLocks::Holders after = held == nullptr ? NamedLocks::Holders() : *held;
   std::erase_if(after, [&](const NamedLocks::Holder& one) { return IsEnding(one.owner); });
-  std::erase_if(queue->leavers, [&](Leaver& leaver) {
+  std::erase_if(queue->releases, [&](PendingRelease& release) {
     const auto left = std::erase_if(
-        after, [&](const NamedLocks::Holder& one) { return one.owner == leaver.owner; });
+        after, [&](const NamedLocks::Holder& one) { return one.owner == release.owner; });
     if (left == 0) {
-      for (const Call call : leaver.calls) answers_.push_back({call, Result::kReleased});
+      for (const Call call : release.calls) answers_.push_back({call, Result::kReleased});
       return true;
     }
-    leaver.proposed = queue->busy = true;
-    changes_.push_back({.kind = LockChange::Kind::kRelease, .name = name, .owner = leaver.owner});
+    release.proposed = queue->busy = true;
+    changes_.push_back({.kind = LockChange::Kind::kRelease, .name = name, .owner = release.owner});
     return false;
   });
   bool open = true;
-  for (InQueue& one : queue->waiters) {
+  for (QueueEntry& one : queue->waiters) {
     if (std::exchange(one.overdue, false)) RearmTimeouts(one);
-    const Wish& wish = one.waiter.wish;
+    const LockRequest& wish = one.waiter.wish;
     one.held = std::any_of(after.begin(), after.end(), [&](const NamedLocks::Holder& holder) {
       return holder.owner == wish.owner;
     });
@@ -150,7 +151,7 @@ void LockQueues::Applied(const std::vector<LockChange>& own, const std::vector<s
                          MonotonicTime now) {
   for (const LockChange& change : own) {
     if (change.kind == LockChange::Kind::kLeaseEnded) {
-      HasEnded(change.owner);
+      ClearPendingExpiry(change.owner);
       continue;
     }
     const auto found = queues_.find(change.name);
@@ -159,14 +160,14 @@ void LockQueues::Applied(const std::vector<LockChange>& own, const std::vector<s
     const bool holds = change.owner.client != 0 && !leases_.contains(change.owner.client) &&
                        !IsEnding(change.owner) &&
                        locks_.FindHolder(change.name, change.owner) != nullptr;
-    if (holds) KeepAfterGrant(change.owner.client, {}, now);
+    if (holds) ExtendLeaseAfterGrant(change.owner.client, {}, now);
   }
   for (const std::string& name : names) {
     const auto found = queues_.find(name);
     // If a record is in flight, the queue is settled when that record is applied.
     if (found == queues_.end() || found->second.busy) continue;
     Settle(name, &found->second, now);
-    Go(name, &found->second);
+    ProposeChanges(name, &found->second);
     EraseIfIdle(name);
   }
 }
@@ -185,23 +186,24 @@ void LockQueues::Settle(const std::string& name, Queue* queue, MonotonicTime now
       it = it->calls.empty() ? queue->waiters.erase(it) : std::next(it);
       continue;
     }
-    if (owner.client != 0) KeepAfterGrant(owner.client, it->calls, now);
+    if (owner.client != 0) ExtendLeaseAfterGrant(owner.client, it->calls, now);
     // All its callers have given up in the meantime.
-    if (it->calls.empty() && !it->held) queue->leavers.push_back({.owner = owner, .calls = {}});
-    for (const Asked& asked : it->calls) Say(asked, name, Result::kHeld, holder->token);
+    if (it->calls.empty() && !it->held) queue->releases.push_back({.owner = owner, .calls = {}});
+    for (const PendingCall& asked : it->calls)
+      AnswerCall(asked, name, Result::kHeld, holder->token);
     it = queue->waiters.erase(it);
   }
-  std::erase_if(queue->leavers, [&](Leaver& leaver) {
+  std::erase_if(queue->releases, [&](PendingRelease& release) {
     // The same record may have granted the lock again to the owner's next call.
-    const bool left = leaver.proposed || locks_.FindHolder(name, leaver.owner) == nullptr;
-    for (const Call call : left ? leaver.calls : std::vector<Call>()) {
+    const bool left = release.proposed || locks_.FindHolder(name, release.owner) == nullptr;
+    for (const Call call : left ? release.calls : std::vector<Call>()) {
       answers_.push_back({call, Result::kReleased});
     }
     return left;
   });
   const uint64_t state = StateOf(name);
   std::erase_if(queue->watchers, [&](const Watcher& watcher) {
-    if (watcher.seen != state) Say(watcher.asked, name, Result::kChanged);
+    if (watcher.seen != state) AnswerCall(watcher.asked, name, Result::kChanged);
     return watcher.seen != state;
   });
 }
@@ -211,8 +213,8 @@ void LockQueues::Refused(const std::vector<LockChange>& changes, MonotonicTime n
   for (const LockChange& change : changes) {
     if (change.kind == LockChange::Kind::kLeaseEnded) {
       if (change.owner.client != 0) {
-        HasEnded(change.owner);
-        Keep(change.owner.client, now + kRetry);
+        ClearPendingExpiry(change.owner);
+        SetLeaseExpiry(change.owner.client, now + kRetry);
       } else {
         to_end_.insert(change.owner.transaction);
       }
@@ -222,14 +224,14 @@ void LockQueues::Refused(const std::vector<LockChange>& changes, MonotonicTime n
     if (found == queues_.end()) continue;
     Queue& queue = found->second;
     queue.busy = false;
-    std::erase_if(queue.waiters, [&](const InQueue& one) {
+    std::erase_if(queue.waiters, [&](const QueueEntry& one) {
       if (!one.proposed) return false;
-      for (const Asked& asked : one.calls) Say(asked, change.name, Result::kRefused);
+      for (const PendingCall& asked : one.calls) AnswerCall(asked, change.name, Result::kRefused);
       return true;
     });
-    for (Leaver& leaver : queue.leavers) {
-      leaver.proposed = false;
-      for (const Call call : std::exchange(leaver.calls, {})) {
+    for (PendingRelease& release : queue.releases) {
+      release.proposed = false;
+      for (const Call call : std::exchange(release.calls, {})) {
         answers_.push_back({call, Result::kRefused});
       }
     }
@@ -243,7 +245,7 @@ void LockQueues::TimePassed(MonotonicTime now) {
   while (!due_.empty() && due_.begin()->first.first <= now) {
     const auto [when, name] = *due_.begin();
     due_.erase(due_.begin());
-    GiveUp(name, when.second);
+    TimeOutCall(name, when.second);
   }
   while (!lease_ends_.empty() && lease_ends_.begin()->first <= now) {
     const uint64_t client = lease_ends_.begin()->second;
@@ -261,7 +263,7 @@ void LockQueues::TimePassed(MonotonicTime now) {
   for (const std::string& name : std::exchange(retry_names_, {})) {
     const auto found = queues_.find(name);
     if (found == queues_.end()) continue;
-    Go(name, &found->second);
+    ProposeChanges(name, &found->second);
     EraseIfIdle(name);
   }
 }
@@ -274,12 +276,12 @@ std::optional<MonotonicTime> LockQueues::Next() const {
   return next;
 }
 
-void LockQueues::GiveUp(const std::string& name, Call call) {
+void LockQueues::TimeOutCall(const std::string& name, Call call) {
   const auto found = queues_.find(name);
   if (found == queues_.end()) return;
   Queue& queue = found->second;
-  for (InQueue& one : queue.waiters) {
-    if (std::ranges::find(one.calls, call, &Asked::call) == one.calls.end()) continue;
+  for (QueueEntry& one : queue.waiters) {
+    if (std::ranges::find(one.calls, call, &PendingCall::call) == one.calls.end()) continue;
     if (one.proposed) return;  // Its grant is in flight, and the log will answer soon.
     // A call must not time out merely because it waits for the log.
     if (queue.busy && !IsBlocked(queue, one)) {
@@ -288,31 +290,31 @@ void LockQueues::GiveUp(const std::string& name, Call call) {
     }
     break;
   }
-  Remove(name, &queue, call, Result::kTimeUp);
+  Remove(name, &queue, call, Result::kTimedOut);
 }
 
 void LockQueues::Remove(const std::string& name, Queue* queue, Call call, Result result) {
-  const auto answer = [&](const Asked& asked) {
-    if (asked.call == call) Say(asked, name, result);
+  const auto answer = [&](const PendingCall& asked) {
+    if (asked.call == call) AnswerCall(asked, name, result);
     return asked.call == call;
   };
-  for (InQueue& one : queue->waiters) std::erase_if(one.calls, answer);
+  for (QueueEntry& one : queue->waiters) std::erase_if(one.calls, answer);
   std::erase_if(queue->waiters,
-                [](const InQueue& one) { return one.calls.empty() && !one.proposed; });
+                [](const QueueEntry& one) { return one.calls.empty() && !one.proposed; });
   std::erase_if(queue->watchers, [&](const Watcher& watcher) { return answer(watcher.asked); });
   // This call may have been all that blocked later waiters.
-  Go(name, queue);
+  ProposeChanges(name, queue);
   EraseIfIdle(name);
 }
 
-bool LockQueues::IsBlocked(const Queue& queue, const InQueue& waiter) const {
-  const Wish& wish = waiter.waiter.wish;
+bool LockQueues::IsBlocked(const Queue& queue, const QueueEntry& waiter) const {
+  const LockRequest& wish = waiter.waiter.wish;
   const auto stays = [&](const LockOwner& owner) {
     return !IsEnding(owner) &&
-           std::ranges::find(queue.leavers, owner, &Leaver::owner) == queue.leavers.end();
+           std::ranges::find(queue.releases, owner, &PendingRelease::owner) == queue.releases.end();
   };
   if (locks_.FindHolder(wish.name, wish.owner) != nullptr && stays(wish.owner)) return false;
-  for (const InQueue& earlier : queue.waiters) {
+  for (const QueueEntry& earlier : queue.waiters) {
     if (&earlier == &waiter) break;
     if (!earlier.calls.empty() && !(wish.shared && earlier.waiter.wish.shared)) return true;
   }
@@ -321,36 +323,37 @@ bool LockQueues::IsBlocked(const Queue& queue, const InQueue& waiter) const {
          std::ranges::any_of(*holders, stays, &NamedLocks::Holder::owner);
 }
 
-void LockQueues::RearmTimeouts(const InQueue& waiter) {
-  for (const Asked& asked : waiter.calls) {
+void LockQueues::RearmTimeouts(const QueueEntry& waiter) {
+  for (const PendingCall& asked : waiter.calls) {
     due_.insert({{asked.until, asked.call}, waiter.waiter.wish.name});
   }
 }
 
-void LockQueues::HasEnded(const LockOwner& owner) {
+void LockQueues::ClearPendingExpiry(const LockOwner& owner) {
   const auto found = ending_.find(owner.client);
   if (found != ending_.end() && --found->second == 0) ending_.erase(found);
 }
 
 // A waiting client may have stalled since its call. If it confirms its grants, its lease counts
 // from the call, with a short time to confirm, so it can't delay the next waiter by a whole lease.
-void LockQueues::KeepAfterGrant(uint64_t client, const std::vector<Asked>& calls,
-                                MonotonicTime now) {
+void LockQueues::ExtendLeaseAfterGrant(uint64_t client, const std::vector<PendingCall>& calls,
+                                       MonotonicTime now) {
   MonotonicTime until = now + std::min<Duration>(lease_, kConfirmTimeout);
-  for (const Asked& asked : calls)
+  for (const PendingCall& asked : calls)
     until = std::max(until, std::min(asked.lease_from, now) + lease_);
   const auto lease = leases_.find(client);
-  if (lease == leases_.end() || lease->second < until) Keep(client, until);
+  if (lease == leases_.end() || lease->second < until) SetLeaseExpiry(client, until);
 }
 
-void LockQueues::Keep(uint64_t client, MonotonicTime until) {
+void LockQueues::SetLeaseExpiry(uint64_t client, MonotonicTime until) {
   const auto [lease, is_new] = leases_.try_emplace(client, until);
   if (!is_new) lease_ends_.erase({lease->second, client});
   lease->second = until;
   lease_ends_.emplace(until, client);
 }
 
-void LockQueues::Say(const Asked& asked, const std::string& name, Result result, uint64_t token) {
+void LockQueues::AnswerCall(const PendingCall& asked, const std::string& name, Result result,
+                            uint64_t token) {
   due_.erase({{asked.until, asked.call}, name});
   answers_.push_back({asked.call, result, token});
 }
@@ -359,7 +362,7 @@ void LockQueues::EraseIfIdle(const std::string& name) {
   const auto found = queues_.find(name);
   if (found == queues_.end()) return;
   const Queue& queue = found->second;
-  const bool idle = !queue.busy && queue.waiters.empty() && queue.leavers.empty();
+  const bool idle = !queue.busy && queue.waiters.empty() && queue.releases.empty();
   if (idle && queue.watchers.empty()) queues_.erase(found);
 }
 
@@ -372,13 +375,14 @@ void LockQueues::TransactionOver(const Gtrid& gtrid, bool committed) {
     for (const std::string& name : asked.mapped()) {
       const auto found = queues_.find(name);
       if (found == queues_.end()) continue;
-      for (InQueue& one : found->second.waiters) {
+      for (QueueEntry& one : found->second.waiters) {
         if (one.waiter.wish.owner != owner) continue;
-        for (const Asked& call : std::exchange(one.calls, {})) Say(call, name, Result::kOver);
+        for (const PendingCall& call : std::exchange(one.calls, {}))
+          AnswerCall(call, name, Result::kOver);
       }
       std::erase_if(found->second.waiters,
-                    [](const InQueue& one) { return one.calls.empty() && !one.proposed; });
-      Go(name, &found->second);
+                    [](const QueueEntry& one) { return one.calls.empty() && !one.proposed; });
+      ProposeChanges(name, &found->second);
       EraseIfIdle(name);
     }
   }
@@ -389,26 +393,28 @@ void LockQueues::TransactionOver(const Gtrid& gtrid, bool committed) {
   }
 }
 
-void LockQueues::LeadTaken(MonotonicTime now, const std::function<bool(const Gtrid&)>& is_over) {
+void LockQueues::OnLeadershipGained(MonotonicTime now,
+                                    const std::function<bool(const Gtrid&)>& is_over) {
   for (const LockOwner& owner : locks_.Owners()) {
     if (owner.client != 0) {
-      Keep(owner.client, now + lease_ + kTakeOver);
+      SetLeaseExpiry(owner.client, now + lease_ + kTakeoverMargin);
     } else if (is_over(owner.transaction) || MutantOn(Mutant::kLockDroppedByNextLeader)) {
       changes_.push_back({.kind = LockChange::Kind::kLeaseEnded, .owner = owner});
     }
   }
 }
 
-void LockQueues::LeadLost() {
+void LockQueues::OnLeadershipLost() {
   for (auto& [name, queue] : std::exchange(queues_, {})) {
-    for (const InQueue& one : queue.waiters) {
-      for (const Asked& asked : one.calls) answers_.push_back({asked.call, Result::kLeadLost});
+    for (const QueueEntry& one : queue.waiters) {
+      for (const PendingCall& asked : one.calls)
+        answers_.push_back({asked.call, Result::kLeadershipLost});
     }
-    for (const Leaver& leaver : queue.leavers) {
-      for (const Call call : leaver.calls) answers_.push_back({call, Result::kLeadLost});
+    for (const PendingRelease& release : queue.releases) {
+      for (const Call call : release.calls) answers_.push_back({call, Result::kLeadershipLost});
     }
     for (const Watcher& watcher : queue.watchers) {
-      answers_.push_back({watcher.asked.call, Result::kLeadLost});
+      answers_.push_back({watcher.asked.call, Result::kLeadershipLost});
     }
   }
   due_.clear();
@@ -428,7 +434,7 @@ std::vector<LockQueues::Waiter> LockQueues::WaitersOf(const std::string& name) c
   std::vector<Waiter> waiters;
   const auto found = queues_.find(name);
   if (found == queues_.end()) return waiters;
-  for (const InQueue& one : found->second.waiters) {
+  for (const QueueEntry& one : found->second.waiters) {
     if (!one.proposed && !one.calls.empty()) waiters.push_back(one.waiter);
   }
   return waiters;
@@ -446,7 +452,7 @@ std::vector<LockQueues::Wait> LockQueues::Waits() const {
   for (const auto& [name, queue] : queues_) {
     const NamedLocks::Holders* holders = locks_.Find(name);
     if (holders == nullptr) continue;
-    for (const InQueue& one : queue.waiters) {
+    for (const QueueEntry& one : queue.waiters) {
       if (one.waiter.wish.owner.client != 0 || one.proposed) continue;
       for (const NamedLocks::Holder& holder : *holders) {
         if (holder.owner.client != 0 || holder.owner == one.waiter.wish.owner) continue;

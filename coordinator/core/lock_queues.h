@@ -28,12 +28,12 @@ class LockQueues {
   enum class Result : uint8_t {
     kHeld,      // `token` is the fencing token.
     kReleased,  // The owner does not hold the lock, or no longer does.
-    kTimeUp,
-    kChanged,   // The state that Watch observes has changed.
-    kOver,      // The transaction can no longer acquire locks.
-    kShared,    // The owner holds or awaits the lock in shared mode, and requests it exclusively.
-    kRefused,   // The log refused the record: nothing changed.
-    kLeadLost,  // Only the next leader knows the result.
+    kTimedOut,
+    kChanged,  // The state that Watch observes has changed.
+    kOver,     // The transaction can no longer acquire locks.
+    kShared,   // The owner holds or awaits the lock in shared mode, and requests it exclusively.
+    kRefused,  // The log refused the record: nothing changed.
+    kLeadershipLost,  // Only the next leader knows the result.
     kCancelled,
   };
   struct Answer {
@@ -44,7 +44,7 @@ class LockQueues {
     bool operator==(const Answer&) const = default;
   };
 
-  struct Wish {
+  struct LockRequest {
     std::string name;
     LockOwner owner;
     bool shared = false;
@@ -52,7 +52,7 @@ class LockQueues {
     bool confirms_grant = false;  // As in assent.v1.AcquireLockRequest.
   };
   struct Waiter {
-    Wish wish;
+    LockRequest wish;
     MonotonicTime since{};
     Call number = 0;  // The first call, which uniquely identifies this wait.
   };
@@ -73,7 +73,7 @@ class LockQueues {
 
   // ---- Calls ----
   // Waits in arrival order, at most until `until`. A repeated request joins the first.
-  void Acquire(Call call, Wish wish, MonotonicTime until, MonotonicTime now);
+  void Acquire(Call call, LockRequest wish, MonotonicTime until, MonotonicTime now);
   void Release(Call call, const std::string& name, const LockOwner& owner);
   // Returns false if the client has no lease, and so holds no lock.
   bool Renew(uint64_t client, MonotonicTime now);
@@ -97,8 +97,8 @@ class LockQueues {
   // When to call TimePassed next.
   std::optional<MonotonicTime> Next() const;
   // This node became the leader. `is_over`: whether the transaction can no longer commit.
-  void LeadTaken(MonotonicTime now, const std::function<bool(const Gtrid&)>& is_over);
-  void LeadLost();
+  void OnLeadershipGained(MonotonicTime now, const std::function<bool(const Gtrid&)>& is_over);
+  void OnLeadershipLost();
 
   std::vector<LockChange> TakeChanges() { return std::exchange(changes_, {}); }
   std::vector<Answer> TakeAnswers() { return std::exchange(answers_, {}); }
@@ -109,53 +109,56 @@ class LockQueues {
   size_t LoadOf(const std::string& name) const;
   std::vector<Wait> Waits() const;
   // Whether a live transaction has requested a lock.
-  bool AnyOfTransactions() const { return !asked_by_.empty(); }
+  bool HasTransactionRequests() const { return !asked_by_.empty(); }
   size_t waiting() const { return due_.size(); }
 
  private:
-  struct Asked {
+  struct PendingCall {
     Call call = 0;
     MonotonicTime until{};
     // The latest time from which the caller counts its lease. max(): from the grant.
     MonotonicTime lease_from = MonotonicTime::max();
   };
-  struct InQueue {
+  struct QueueEntry {
     Waiter waiter;
-    std::vector<Asked> calls;  // Empty: all callers have given up while the grant is in flight.
+    std::vector<PendingCall>
+        calls;  // Empty: all callers have given up while the grant is in flight.
     bool proposed = false;
     bool held = false;     // The owner already held the lock when the grant was proposed.
     bool overdue = false;  // A call's timeout is deferred until the record in flight is applied.
   };
-  struct Leaver {
+  struct PendingRelease {
     LockOwner owner;
     std::vector<Call> calls;
     bool proposed = false;
   };
   struct Watcher {
-    Asked asked;
+    PendingCall asked;
     uint64_t seen = 0;
   };
   struct Queue {
-    std::deque<InQueue> waiters;
-    std::vector<Leaver> leavers;
+    std::deque<QueueEntry> waiters;
+    std::vector<PendingRelease> releases;
     std::vector<Watcher> watchers;
     bool busy = false;  // A record for this lock is in flight.
   };
 
-  void Go(const std::string& name, Queue* queue);
+  void ProposeChanges(const std::string& name, Queue* queue);
   void Settle(const std::string& name, Queue* queue, MonotonicTime now);
-  void GiveUp(const std::string& name, Call call);
+  void TimeOutCall(const std::string& name, Call call);
   void Remove(const std::string& name, Queue* queue, Call call, Result result);
   // Whether `waiter` conflicts with an earlier waiter, or with a holder that is not being released.
-  bool IsBlocked(const Queue& queue, const InQueue& waiter) const;
-  void RearmTimeouts(const InQueue& waiter);
+  bool IsBlocked(const Queue& queue, const QueueEntry& waiter) const;
+  void RearmTimeouts(const QueueEntry& waiter);
   void EraseIfIdle(const std::string& name);
-  void KeepAfterGrant(uint64_t client, const std::vector<Asked>& calls, MonotonicTime now);
-  void Keep(uint64_t client, MonotonicTime until);
+  void ExtendLeaseAfterGrant(uint64_t client, const std::vector<PendingCall>& calls,
+                             MonotonicTime now);
+  void SetLeaseExpiry(uint64_t client, MonotonicTime until);
   // Whether a record that releases all of the owner's locks is in flight.
   bool IsEnding(const LockOwner& owner) const { return ending_.contains(owner.client); }
-  void HasEnded(const LockOwner& owner);
-  void Say(const Asked& asked, const std::string& name, Result result, uint64_t token = 0);
+  void ClearPendingExpiry(const LockOwner& owner);
+  void AnswerCall(const PendingCall& asked, const std::string& name, Result result,
+                  uint64_t token = 0);
 
   const NamedLocks& locks_;
   const Duration lease_;

@@ -9,7 +9,7 @@ namespace {
 
 // More tokens than a group can grant between a backup and its loss. Thousands of such steps fit
 // below 2^53, up to which every language represents integers exactly.
-constexpr uint64_t kTokensOfBackup = uint64_t{1} << 32;
+constexpr uint64_t kRestoreTokenGap = uint64_t{1} << 32;
 
 bool IsSame(const LockOwner& a, const LockOwner& b) {
   return a.client == b.client && a.transaction == b.transaction;
@@ -103,11 +103,11 @@ size_t NamedLocks::CountOf(const LockOwner& owner) const {
   return count;
 }
 
-void NamedLocks::GoOnFromBackup() {
+void NamedLocks::ResetAfterRestore() {
   for (const LockOwner& owner : Owners()) {
     if (owner.client != 0) ReleaseAll(owner);
   }
-  last_token_ += kTokensOfBackup;
+  last_token_ += kRestoreTokenGap;
 }
 
 }  // namespace assent::coordinator

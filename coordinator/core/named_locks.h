@@ -77,7 +77,7 @@ class NamedLocks {
 
   // For a group restored from a backup. Grants after the backup are unknown, so clients lose their
   // locks, and new tokens are higher than any that may have been issued.
-  void GoOnFromBackup();
+  void ResetAfterRestore();
 
   static bool MayShare(const Holders& holders, bool shared) {
     return holders.empty() || (shared && holders.front().shared);

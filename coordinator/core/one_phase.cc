@@ -6,14 +6,14 @@
 
 namespace assent::coordinator {
 
-std::vector<Action> OnePhase::TakeOwn(const Event& event) {
+std::vector<Action> OnePhase::OnProtocolEvent(const Event& event) {
   if (granted_) {
     const auto* ended = std::get_if<LocalCommitEnded>(&event);
     return ended != nullptr && phase() == Phase::kProposed ? Learn(*ended) : std::vector<Action>();
   }
   if (const auto* wanted = std::get_if<LocalCommitWanted>(&event)) Grant(wanted->tickets);
   if (std::holds_alternative<OnePhaseRuledOut>(event)) ruled_out_ = true;
-  return TwoPhase::TakeOwn(event);
+  return TwoPhase::OnProtocolEvent(event);
 }
 
 // Model: Grant.

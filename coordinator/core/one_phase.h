@@ -13,7 +13,7 @@ class OnePhase final : public TwoPhase {
   const Ticket* granted() const override { return granted_ ? &*granted_ : nullptr; }
 
  private:
-  std::vector<Action> TakeOwn(const Event& event) override;
+  std::vector<Action> OnProtocolEvent(const Event& event) override;
   void Grant(const std::vector<Ticket>& tickets);
   // The ticket of the only writer. Null unless the tickets cover all branches, exactly one is not
   // read-only, and that one is the vote, with evidence, of an application's session that also

@@ -16,7 +16,7 @@ std::string GtridOf(const std::string& subject) {
 
 }  // namespace
 
-bool OperatorActs::Add(const acts::Act& act) {
+bool AuditState::Add(const acts::Act& act) {
   if (act.number != next_number()) return false;
   kept.push_back(act);
   if (kept.size() > kKeptMax) {
@@ -30,12 +30,12 @@ bool OperatorActs::Add(const acts::Act& act) {
   return true;
 }
 
-const acts::Act* OperatorActs::Find(uint64_t number) const {
+const acts::Act* AuditState::Find(uint64_t number) const {
   if (kept.empty() || number < kept.front().number || number > kept.back().number) return nullptr;
   return &kept[number - kept.front().number];
 }
 
-void OperatorActs::NoteResolution(const acts::Act& act) {
+void AuditState::NoteResolution(const acts::Act& act) {
   const bool commit = act.kind == acts::Kind::kResolveCommit;
   if (!commit && act.kind != acts::Kind::kResolveRollback) return;
   const std::string gtrid = GtridOf(act.subject);
@@ -52,7 +52,7 @@ void OperatorActs::NoteResolution(const acts::Act& act) {
   if (resolved.size() > kResolvedMax) DropOldResolutions();
 }
 
-void OperatorActs::DropOldResolutions() {
+void AuditState::DropOldResolutions() {
   std::vector<uint64_t> last;
   for (const auto& [gtrid, all] : resolved) last.push_back(all.back().number);
   const auto middle = last.begin() + std::ssize(last) / 2;
@@ -60,8 +60,8 @@ void OperatorActs::DropOldResolutions() {
   std::erase_if(resolved, [&](const auto& one) { return one.second.back().number < *middle; });
 }
 
-std::optional<bool> OperatorActs::ResolvedBefore(const std::string& gtrid, uint64_t number,
-                                                 bool wish) const {
+std::optional<bool> AuditState::ResolvedBefore(const std::string& gtrid, uint64_t number,
+                                               bool wish) const {
   std::optional<bool> committed;
   const auto found = resolved.find(gtrid);
   if (found == resolved.end()) return committed;
@@ -71,7 +71,7 @@ std::optional<bool> OperatorActs::ResolvedBefore(const std::string& gtrid, uint6
   return committed;
 }
 
-const acts::Act* OperatorActs::FindPause(const std::string& resource) const {
+const acts::Act* AuditState::FindPause(const std::string& resource) const {
   auto it = paused.find(resource);
   return it == paused.end() ? nullptr : &it->second;
 }

@@ -14,7 +14,7 @@
 
 namespace assent::coordinator {
 
-struct OperatorActs {
+struct AuditState {
   // Older entries are dropped.
   static constexpr size_t kKeptMax = 10'000;
   // Beyond this many resolved transactions, the half with the oldest resolutions is dropped.
@@ -36,7 +36,7 @@ struct OperatorActs {
   // agent that was disconnected may still report one of its branches.
   std::map<std::string, std::vector<Resolution>> resolved;
 
-  bool operator==(const OperatorActs&) const = default;
+  bool operator==(const AuditState&) const = default;
 
   // Returns false if the entry does not have the next number, and so is not part of the chain.
   bool Add(const acts::Act& act);

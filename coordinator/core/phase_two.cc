@@ -83,7 +83,7 @@ bool PhaseTwo::IsMissing(const Gid& gid) const {
 }
 
 // Model: TellCommit.
-SendFinish PhaseTwo::Tell(const Branch& branch) const {
+SendFinish PhaseTwo::FinishOrderFor(const Branch& branch) const {
   // An abort carries no evidence: given the evidence of a YES vote, an agent that finds no branch
   // would report a hazard.
   return {GidOf(branch), commit_, commit_ ? branch.decided.evidence : "", branch.app_held,
@@ -91,7 +91,7 @@ SendFinish PhaseTwo::Tell(const Branch& branch) const {
 }
 
 std::vector<PhaseTwoAction> PhaseTwo::On(const StartPhaseTwo&) {
-  std::vector<PhaseTwoAction> actions = On(TellAgain{});
+  std::vector<PhaseTwoAction> actions = On(ResendDecision{});
   if (AwaitsApplication()) actions.push_back(AwaitApplication{});
   return actions;
 }
@@ -102,17 +102,17 @@ std::vector<PhaseTwoAction> PhaseTwo::On(const GracePassed&) {
     if (!std::exchange(branch.left_to_app, false) || branch.phase != BranchPhase::kPending) {
       continue;
     }
-    if (!branch.absent) actions.push_back(Tell(branch));
+    if (!branch.absent) actions.push_back(FinishOrderFor(branch));
   }
   return actions;
 }
 
-std::vector<PhaseTwoAction> PhaseTwo::On(const TellAgain& event) {
+std::vector<PhaseTwoAction> PhaseTwo::On(const ResendDecision& event) {
   std::vector<PhaseTwoAction> actions;
   for (const Branch& branch : branches_) {
     if (branch.phase != BranchPhase::kPending || branch.left_to_app || branch.absent) continue;
     if (!event.resource.empty() && branch.decided.bqual.resource != event.resource) continue;
-    actions.push_back(Tell(branch));
+    actions.push_back(FinishOrderFor(branch));
   }
   return actions;
 }
@@ -167,7 +167,7 @@ std::vector<PhaseTwoAction> PhaseTwo::On(const ApplicationMissed& event) {
   if (!commit_ || branch == nullptr || branch->phase != BranchPhase::kPending) return {};
   if (std::exchange(branch->missing, true) || branch->absent) return {};
   branch->left_to_app = false;
-  return {Tell(*branch)};
+  return {FinishOrderFor(*branch)};
 }
 
 std::vector<PhaseTwoAction> PhaseTwo::On(const BranchWaits& event) {

@@ -28,7 +28,7 @@ struct StartPhaseTwo {};
 struct GracePassed {};
 // Resends the decision to branches that have not answered: an agent of `resource` has connected, or
 // the driver's resend timer fired (`resource` is empty: all resources).
-struct TellAgain {
+struct ResendDecision {
   std::string resource;
 };
 struct BranchEnded {
@@ -58,7 +58,7 @@ struct HeuristicLogged {
   std::string detail;
 };
 using PhaseTwoEvent =
-    std::variant<StartPhaseTwo, GracePassed, TellAgain, BranchEnded, ApplicationReported,
+    std::variant<StartPhaseTwo, GracePassed, ResendDecision, BranchEnded, ApplicationReported,
                  ApplicationMissed, BranchWaits, HeuristicLogged>;
 
 // ---- Actions ------------------------------------------------------------------------------------
@@ -135,7 +135,7 @@ class PhaseTwo {
  private:
   std::vector<PhaseTwoAction> On(const StartPhaseTwo& event);
   std::vector<PhaseTwoAction> On(const GracePassed& event);
-  std::vector<PhaseTwoAction> On(const TellAgain& event);
+  std::vector<PhaseTwoAction> On(const ResendDecision& event);
   std::vector<PhaseTwoAction> On(const BranchEnded& event);
   std::vector<PhaseTwoAction> On(const ApplicationReported& event);
   std::vector<PhaseTwoAction> On(const ApplicationMissed& event);
@@ -143,7 +143,7 @@ class PhaseTwo {
   std::vector<PhaseTwoAction> On(const HeuristicLogged& event);
 
   static bool EndedByApp(const Branch& branch);
-  SendFinish Tell(const Branch& branch) const;
+  SendFinish FinishOrderFor(const Branch& branch) const;
   std::vector<PhaseTwoAction> Acknowledge(const Branch& branch) const;
   Branch* Find(const Gid& gid);
   Gid GidOf(const Branch& branch) const { return {decision_.gtrid, branch.decided.bqual}; }

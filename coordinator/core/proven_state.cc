@@ -53,7 +53,7 @@ uint64_t LastImpliedCommit(const DecisionTable::State& snapshot,
 
 // Whether the record is valid even if uncommitted: it reports an event that has happened, or only
 // makes recovery more conservative.
-bool HoldsUncommitted(const Record& record) {
+bool IsValidUncommitted(const Record& record) {
   if (const auto* decision = std::get_if<Decision>(&record)) return DecidedByVoters(*decision);
   if (const auto* change = std::get_if<CatalogChange>(&record)) {
     return change->kind == CatalogChange::Kind::kAdd;
@@ -74,7 +74,7 @@ ProvenState ProveState(DecisionTable::State snapshot, const std::vector<LoggedRe
   DecisionTable table(kKeepEverything);
   table.Restore(std::move(snapshot));
   for (const auto& [index, term, record] : records) {
-    if (index <= proven.committed || HoldsUncommitted(record)) {
+    if (index <= proven.committed || IsValidUncommitted(record)) {
       table.Apply(term, record);
     } else if (const auto* decision = std::get_if<Decision>(&record)) {
       proven.unconfirmed.push_back(*decision);

@@ -21,23 +21,26 @@ std::string WhyNothing(const KnownBranch& known) {
 constexpr char kDisagree[] = ": its databases would be permanently inconsistent";
 
 // Plans a branch that its agent is finishing with the opposite outcome.
-Result<BranchPlan> Overrule(const KnownBranch& known, const Wish& wish,
+Result<BranchPlan> Overrule(const KnownBranch& known, const ResolutionRequest& wish,
                             const std::string& decision) {
   if (!wish.break_atomicity) return FailedPrecondition(decision + kDisagree);
   return BranchPlan{.gid = known.gid,
-                    .act = wish.commit ? Act::kCommit : Act::kRollBack,
+                    .act = wish.commit ? ResolutionAction::kCommit : ResolutionAction::kRollBack,
                     .why = decision,
                     .overrules = true};
 }
 
-bool Follows(const Wish& wish, const Advice& advice) {
+bool Follows(const ResolutionRequest& wish, const Advice& advice) {
   return advice.kind == (wish.commit ? Advice::Kind::kCommit : Advice::Kind::kRollBack);
 }
 
 // Plans a prepared branch whose decision is unknown.
-BranchPlan PlanByAdvice(const KnownBranch& known, const Wish& wish, const Advice& advice) {
+BranchPlan PlanByAdvice(const KnownBranch& known, const ResolutionRequest& wish,
+                        const Advice& advice) {
   if (known.replaced) {
-    return {.gid = known.gid, .act = Act::kRollBack, .why = "a later attempt has replaced it"};
+    return {.gid = known.gid,
+            .act = ResolutionAction::kRollBack,
+            .why = "a later attempt has replaced it"};
   }
   const bool unsure = wish.commit && !known.attempts_gap.empty();
   if (unsure && Follows(wish, advice) && !wish.known_outcome && !wish.break_atomicity) {
@@ -46,7 +49,7 @@ BranchPlan PlanByAdvice(const KnownBranch& known, const Wish& wish, const Advice
                    ". If that can't be fixed, check the data and add --known-outcome"};
   }
   return {.gid = known.gid,
-          .act = wish.commit ? Act::kCommit : Act::kRollBack,
+          .act = wish.commit ? ResolutionAction::kCommit : ResolutionAction::kRollBack,
           .why = Follows(wish, advice) && !unsure ? advice.reason
                                                   : "not proven: the operator states the outcome"};
 }
@@ -72,7 +75,8 @@ Status NotProven(const Advice& advice) {
 }
 
 // Plans a prepared branch.
-Result<BranchPlan> PlanBranch(const KnownBranch& known, const Wish& wish, const Advice& advice) {
+Result<BranchPlan> PlanBranch(const KnownBranch& known, const ResolutionRequest& wish,
+                              const Advice& advice) {
   const std::string decided = "this matches the decision, which its agent applies automatically";
   switch (known.answer) {
     case AgentAnswer::kLeftToApp:
@@ -95,7 +99,7 @@ Result<BranchPlan> PlanBranch(const KnownBranch& known, const Wish& wish, const 
   if (advice.kind != Advice::Kind::kNone) return PlanByAdvice(known, wish, advice);
   if (!known.replaced) {
     return BranchPlan{.gid = known.gid,
-                      .act = wish.commit ? Act::kCommit : Act::kRollBack,
+                      .act = wish.commit ? ResolutionAction::kCommit : ResolutionAction::kRollBack,
                       .why = "decision unknown; using the operator's choice"};
   }
   if (wish.commit) {
@@ -105,14 +109,14 @@ Result<BranchPlan> PlanBranch(const KnownBranch& known, const Wish& wish, const 
   }
   return BranchPlan{
       .gid = known.gid,
-      .act = Act::kRollBack,
+      .act = ResolutionAction::kRollBack,
       .why = "the transaction was committed without it: another attempt did its work"};
 }
 
 }  // namespace
 
-Result<ResolutionPlan> PlanResolution(const std::vector<KnownBranch>& branches, const Wish& wish,
-                                      const Advice& advice) {
+Result<ResolutionPlan> PlanResolution(const std::vector<KnownBranch>& branches,
+                                      const ResolutionRequest& wish, const Advice& advice) {
   const bool contrary = wish.committed_before.value_or(wish.commit) != wish.commit;
   const std::string ordered =
       std::string("an operator has ordered it ") + (wish.commit ? "rolled back" : "committed");
@@ -130,9 +134,9 @@ Result<ResolutionPlan> PlanResolution(const std::vector<KnownBranch>& branches, 
       Result<BranchPlan> branch = PlanBranch(known, wish, advice);
       if (!branch.ok()) return branch.status();
       // Rolling back an attempt that the logged decision excludes contradicts nothing.
-      const bool excluded =
-          known.replaced && advice.kind == Advice::Kind::kNone && branch->act == Act::kRollBack;
-      acts = acts || (branch->act != Act::kNothing && !excluded);
+      const bool excluded = known.replaced && advice.kind == Advice::Kind::kNone &&
+                            branch->act == ResolutionAction::kRollBack;
+      acts = acts || (branch->act != ResolutionAction::kNothing && !excluded);
       if (branch->overrules) other_way = branch->why;
       plan.branches.push_back(*std::move(branch));
       continue;

@@ -17,17 +17,17 @@
 namespace assent::coordinator {
 
 // The numbers are those of assent.v1.ResolvedBranch.Act.
-enum class Act : uint32_t { kNothing = 1, kRollBack = 2, kCommit = 3 };
+enum class ResolutionAction : uint32_t { kNothing = 1, kRollBack = 2, kCommit = 3 };
 
 struct BranchPlan {
   Gid gid;
-  Act act = Act::kNothing;
+  ResolutionAction act = ResolutionAction::kNothing;
   std::string why;
   std::optional<BranchEnd> ended{};  // If it has already ended; kHazard: outcome unknown.
   bool overrules = false;            // The action contradicts a decision that its agent executes.
 };
 
-struct Wish {
+struct ResolutionRequest {
   bool commit = false;  // Otherwise roll back.
   // Proceed even against a decision, or if another branch has or may have the opposite outcome.
   bool break_atomicity = false;
@@ -46,7 +46,7 @@ struct ResolutionPlan {
 // it may decide only outcomes that this group can't, and may not contradict a decision;
 // FAILED_PRECONDITION gives the reason. Returns NOT_FOUND if there is no branch. If the decision is
 // unknown, the request must agree with `advice`.
-Result<ResolutionPlan> PlanResolution(const std::vector<KnownBranch>& branches, const Wish& wish,
-                                      const Advice& advice = {});
+Result<ResolutionPlan> PlanResolution(const std::vector<KnownBranch>& branches,
+                                      const ResolutionRequest& wish, const Advice& advice = {});
 
 }  // namespace assent::coordinator

@@ -19,14 +19,14 @@ Result<DecisionTable::State> RestoredState(DecisionTable::State backup, uint64_t
   }
   if (MutantOn(Mutant::kRestoreKeepsIncarnation)) return backup;
   EndedTransactions ended = std::exchange(backup.ended, {});
-  if (!ended.Spent() && !MutantOn(Mutant::kRestoreDropsEnded)) {
+  if (!ended.AllExpired() && !MutantOn(Mutant::kRestoreDropsEnded)) {
     backup.older.emplace(before, std::move(ended));
   }
   if (MutantOn(Mutant::kRestoreDropsUnfinished)) backup.unfinished.clear();
   // The voters may have progressed since the backup, so the group does not know their outcome.
   backup.begun.clear();
   backup.one_phase = {};  // Its positions are those of the old incarnation.
-  backup.locks.GoOnFromBackup();
+  backup.locks.ResetAfterRestore();
   backup.group->incarnation = incarnation;
   // A resource or an agent may have been added after the backup.
   backup.catalog.unconfirmed = true;

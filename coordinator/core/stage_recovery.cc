@@ -20,7 +20,7 @@ std::vector<Action> StageRecovery::Decide(Decision decision) {
   return proposal_ = {ProposeCommit{std::move(decision)}};
 }
 
-std::vector<Action> StageRecovery::TakeOwn(const Event& event) {
+std::vector<Action> StageRecovery::OnProtocolEvent(const Event& event) {
   if (phase() != Phase::kProposed) return {};
   return std::visit([this](const auto& e) { return On(e); }, event);
 }

@@ -18,7 +18,7 @@ class StageRecovery final : public CommitProtocol {
 
  private:
   std::vector<Action> Decide(Decision decision) override;
-  std::vector<Action> TakeOwn(const Event& event) override;
+  std::vector<Action> OnProtocolEvent(const Event& event) override;
 
   std::vector<Action> On(const ProposalRefused& event);
   std::vector<Action> On(const DecisionApplied& event);

@@ -52,8 +52,8 @@ void ProbeEverything(const DecisionTable& table, const ResourceHistory& history,
   check->complete = true;
   for (uint64_t number = history.FirstRecent(); number <= history.branches; ++number) {
     ProbeBranch(history, number, check);
-    check->ended.push_back(table.Look(history.Branch(number).gid.gtrid) ==
-                           DecisionTable::Word::kEnded);
+    check->ended.push_back(table.LoggedStateOf(history.Branch(number).gid.gtrid) ==
+                           DecisionTable::LoggedState::kEnded);
   }
   check->query.probes.push_back({.position = history.previous.position});
   check->query.probes.push_back({.position = history.mark.position});
@@ -142,7 +142,7 @@ bool Successor::IsRestart() const {
 
 // Either of the last two marks suffices. Commits do not wait for marks, so a successor that lost no
 // commit may still lack the last one.
-bool Successor::IsNear() const { return held_.row.number >= history_.previous.row.number; }
+bool Successor::HasRecentMark() const { return held_.row.number >= history_.previous.row.number; }
 
 bool Successor::IsFenced() const {
   if (MutantOn(Mutant::kHistoryUnfenced)) return false;
@@ -164,7 +164,7 @@ std::optional<Torn> Successor::Judge(size_t probe) const {
     return undone ? std::optional(Torn::kLost) : std::nullopt;
   }
   if (IsLost(presence)) return Torn::kLost;
-  if (presence == Presence::kReceived && IsNear() && !IsSameServer()) return std::nullopt;
+  if (presence == Presence::kReceived && HasRecentMark() && !IsSameServer()) return std::nullopt;
   if (IsRestart() && SurvivesRestart(history_, number)) return std::nullopt;
   return Torn::kUnproven;
 }
@@ -190,7 +190,7 @@ Loss Successor::FindLoss(const DecisionTable& table, const Gtrid& next) const {
   }
   if (loss.empty()) return loss;
   const bool lacks_mark = report_.row && report_.row->number < history_.stored;
-  loss.proven = loss.proven || (lacks_mark && (IsSameServer() || !IsNear()));
+  loss.proven = loss.proven || (lacks_mark && (IsSameServer() || !HasRecentMark()));
   loss.cause = Cause();
   return loss;
 }
@@ -207,7 +207,7 @@ std::string Successor::Cause() const {
 
 HistoryChange Successor::NextGeneration(const DecisionTable& table, const Gtrid& next) const {
   Generation generation = GenerationOf(report_, history_.generation.number);
-  generation.positions_count = IsNear() && !IsSameServer();
+  generation.positions_count = HasRecentMark() && !IsSameServer();
   generation.since = PositionOf(next);
   generation.unbroken = IsRestart() ? history_.generation.unbroken : generation.since;
   return {.kind = HistoryChange::Kind::kGeneration,

@@ -54,7 +54,7 @@ class Successor {
  private:
   bool IsSameServer() const;
   bool IsRestart() const;
-  bool IsNear() const;
+  bool HasRecentMark() const;
   std::optional<Torn> Judge(size_t probe) const;
   Loss FindLoss(const DecisionTable& table, const Gtrid& next) const;
   std::string Cause() const;

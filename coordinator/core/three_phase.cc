@@ -8,7 +8,7 @@ ThreePhase::ThreePhase(const QuorumBegin& begun, Term term)
     : CommitProtocol(Mode::kQuorum, begun.gtrid, begun.client_key),
       resumed_(true),
       begun_(true),
-      on_record_(true) {
+      begin_logged_(true) {
   std::vector<Branch> branches;
   for (const QuorumVoter& voter : begun.voters) {
     branches.push_back({.gid = {begun.gtrid, voter.bqual}, .phase = BranchPhase::kYes});
@@ -24,7 +24,7 @@ const quorum::Proposer* ThreePhase::ProposerOf(const CommitProtocol& core) {
 }
 
 // Model: ProposeBegin.
-std::vector<Action> ThreePhase::Prepared() {
+std::vector<Action> ThreePhase::OnVotesRequested() {
   begun_ = true;
   return {ProposeBegin{}};
 }
@@ -34,7 +34,7 @@ std::vector<Action> ThreePhase::Decide(Decision) {
   return PreCommitIfReady();
 }
 
-std::vector<Action> ThreePhase::TakeOwn(const Event& event) {
+std::vector<Action> ThreePhase::OnProtocolEvent(const Event& event) {
   return std::visit([this](const auto& e) { return On(e); }, event);
 }
 
@@ -44,12 +44,12 @@ std::vector<Action> ThreePhase::On(const BeginApplied& event) {
     begun_ = false;
     return Abort({.cause = event.why_not});
   }
-  on_record_ = true;
+  begin_logged_ = true;
   return PreCommitIfReady();
 }
 
 std::vector<Action> ThreePhase::On(const ProposalRefused&) {
-  if (phase() != Phase::kPreparing || on_record_) return {};
+  if (phase() != Phase::kPreparing || begin_logged_) return {};
   begun_ = false;
   return Abort({.cause = AbortCause::kLogRefused});
 }
@@ -57,7 +57,7 @@ std::vector<Action> ThreePhase::On(const ProposalRefused&) {
 // Until QBEGIN is logged, a later leader would presume the transaction aborted.
 // Model: PreCommit.
 std::vector<Action> ThreePhase::PreCommitIfReady() {
-  if (!all_yes_ || !(on_record_ || MutantOn(Mutant::kQuorumEarlyPreCommit))) return {};
+  if (!all_yes_ || !(begin_logged_ || MutantOn(Mutant::kQuorumEarlyPreCommit))) return {};
   set_phase(Phase::kProposed);
   proposer_.emplace(VotersOf(branches().size()), gtrid().epoch);
   // The group votes only if an agent does not answer, because its vote costs a log record.

@@ -29,11 +29,11 @@ class ThreePhase final : public CommitProtocol {
   static const quorum::Proposer* ProposerOf(const CommitProtocol& core);
 
  private:
-  std::vector<Action> Prepared() override;
-  bool TakesTickets() const override { return false; }
+  std::vector<Action> OnVotesRequested() override;
+  bool AcceptsTickets() const override { return false; }
   std::vector<Action> Decide(Decision decision) override;
   std::optional<Decision> ToEnd() const override;
-  std::vector<Action> TakeOwn(const Event& event) override;
+  std::vector<Action> OnProtocolEvent(const Event& event) override;
 
   std::vector<Action> On(const BeginApplied& event);
   std::vector<Action> On(const DecisionApplied& event);
@@ -51,7 +51,7 @@ class ThreePhase final : public CommitProtocol {
 
   bool resumed_ = false;  // By a later leader.
   bool begun_ = false;    // QBEGIN may be logged.
-  bool on_record_ = false;
+  bool begin_logged_ = false;
   bool all_yes_ = false;
   std::optional<quorum::Proposer> proposer_;
 };

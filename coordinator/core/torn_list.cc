@@ -71,7 +71,7 @@ TornPage ListTorn(const DecisionTable& table, const Loss& loss, const std::optio
   }
   for (GtridRange range : loss.ranges) {
     const EndedTransactions* ended = table.EndedOf(range.first);
-    page.expired = page.expired || ended == nullptr || ended->Forgot(PositionOf(range.first));
+    page.expired = page.expired || ended == nullptr || ended->IsForgotten(PositionOf(range.first));
     range.first = std::max(range.first, from);
     if (range.first >= range.end) continue;
     RangeReader(range, limit + 1, page).Read(state.unfinished);

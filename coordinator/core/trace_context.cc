@@ -100,7 +100,7 @@ std::string TraceIdOf(const std::optional<TransactionTrace>& trace) {
   return trace ? ToHex(trace->context.trace) : "";
 }
 
-SpanId SpanBelow(SpanId above, uint64_t number) {
+SpanId ChildSpanId(SpanId above, uint64_t number) {
   return std::max<SpanId>(Mixed(above + (number + 1) * 0x9E3779B97F4A7C15ull), 1);
 }
 

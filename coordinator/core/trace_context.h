@@ -55,6 +55,6 @@ std::optional<TransactionTrace> TraceOf(const Gtrid& gtrid,
 std::string TraceIdOf(const std::optional<TransactionTrace>& trace);
 
 // The id of a child span of `above`, one for each `number`.
-SpanId SpanBelow(SpanId above, uint64_t number);
+SpanId ChildSpanId(SpanId above, uint64_t number);
 
 }  // namespace assent::coordinator

@@ -10,7 +10,7 @@ std::vector<Action> TwoPhase::Decide(Decision decision) {
   return {ProposeCommit{std::move(decision)}};
 }
 
-std::vector<Action> TwoPhase::TakeOwn(const Event& event) {
+std::vector<Action> TwoPhase::OnProtocolEvent(const Event& event) {
   return std::visit([this](const auto& e) { return On(e); }, event);
 }
 

@@ -17,7 +17,7 @@ class TwoPhase : public CommitProtocol {
       : CommitProtocol(Mode::kTwoPhase, std::move(gtrid), std::move(client_key)) {}
 
  protected:
-  std::vector<Action> TakeOwn(const Event& event) override;
+  std::vector<Action> OnProtocolEvent(const Event& event) override;
 
  private:
   std::vector<Action> Decide(Decision decision) override;

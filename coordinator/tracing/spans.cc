@@ -8,7 +8,7 @@
 namespace assent::coordinator {
 namespace {
 
-// Numbers of the spans below a transaction's (SpanBelow). Those of branches follow.
+// Numbers of the spans below a transaction's (ChildSpanId). Those of branches follow.
 enum Below : uint64_t { kBegin, kWork, kDecide, kFirstBranch };
 
 std::string Cut(const std::string& text) {
@@ -54,7 +54,7 @@ class Drawing {
   Span& Add(uint64_t number, std::string name, MonotonicTime begin, MonotonicTime end) {
     const TraceContext& own = ended_.trace->context;
     spans_.push_back({.trace = own.trace,
-                      .id = SpanBelow(own.span, number),
+                      .id = ChildSpanId(own.span, number),
                       .parent = own.span,
                       .name = std::move(name),
                       .begin = begin,

@@ -19,7 +19,7 @@ class ForwardingSession : public adapters::WorkSession {
   bool AttachedWhenPrepared() const override { return inner_->AttachedWhenPrepared(); }
   adapters::FinishAnswer FinishPrepared(adapters::Decision decision,
                                         const adapters::Evidence& evidence,
-                                        adapters::JournalWord journal) override {
+                                        adapters::JournalState journal) override {
     return inner_->FinishPrepared(decision, evidence, journal);
   }
 

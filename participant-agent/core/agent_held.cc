@@ -6,7 +6,7 @@
 
 namespace assent::agent {
 
-AgentHeld::AgentHeld(const std::string& evidence, JournalWord word, std::string listed)
+AgentHeld::AgentHeld(const std::string& evidence, JournalState word, std::string listed)
     : phase_(BranchPhase::kPrepared), session_(Session::kNone), ending_(word) {
   vote_.vote = Vote::kYes;
   if (evidence.empty()) {
@@ -39,7 +39,7 @@ AgentHeld::Actions AgentHeld::On(const WorkBegan& event) {
 
 AgentHeld::Actions AgentHeld::On(const WorkEnded& event) {
   Actions actions;
-  if (session_ == Session::kWorks) session_ = Session::kRests;
+  if (session_ == Session::kWorks) session_ = Session::kIdle;
   if (phase() != BranchPhase::kOpen && phase() != BranchPhase::kRollingBack) return actions;
   if (event.prepared.has_value() && vote_.caller_waits) {
     phase_ = BranchPhase::kPreparing;
@@ -244,7 +244,7 @@ void AgentHeld::Start(Decision decision, Actions& actions) {
   ending_.Start(decision, session_ == Session::kHolds, actions);
 }
 
-AgentHeld::Actions AgentHeld::On(const CommitTold& event) {
+AgentHeld::Actions AgentHeld::On(const CommitReceived& event) {
   Actions actions;
   switch (phase()) {
     case BranchPhase::kOpen:
@@ -271,7 +271,7 @@ AgentHeld::Actions AgentHeld::On(const CommitTold& event) {
   return actions;
 }
 
-AgentHeld::Actions AgentHeld::On(const AbortTold& event) {
+AgentHeld::Actions AgentHeld::On(const AbortReceived& event) {
   Actions actions;
   vote_.withdrawn = true;
   if (!std::exchange(told_abort_, true) && vote_.refusal.cause == Cause::kNone) {
@@ -341,7 +341,7 @@ AgentHeld::Actions AgentHeld::On(const Vanished&) {
   return actions;
 }
 
-AgentHeld::Actions AgentHeld::On(const LeaderCame&) {
+AgentHeld::Actions AgentHeld::On(const LeaderConnected&) {
   Actions actions;
   if (phase() == BranchPhase::kPrepared && vanished_) actions.push_back(SendLost{vote_.refusal});
   if (ending_.heuristic()) ending_.Repeat(actions);

@@ -22,7 +22,7 @@ class AgentHeld {
   // An open branch on a session.
   AgentHeld() = default;
   // A branch that was found prepared; see Branch::Adopted.
-  AgentHeld(const std::string& evidence, JournalWord word, std::string listed);
+  AgentHeld(const std::string& evidence, JournalState word, std::string listed);
 
   BranchPhase phase() const;
   bool working() const { return session_ == Session::kWorks; }
@@ -40,14 +40,14 @@ class AgentHeld {
   Actions On(const SessionRolledBack& event);
   Actions On(const DeadlinePassed& event);
   Actions On(const LaterEpochAnnounced& event);
-  Actions On(const CommitTold& event);
-  Actions On(const AbortTold& event);
+  Actions On(const CommitReceived& event);
+  Actions On(const AbortReceived& event);
   Actions On(const Overruled& event);
   Actions On(const FinishAnswered& event);
   Actions On(const DatabaseReached& event);
   Actions On(const StillListed& event);
   Actions On(const Vanished& event);
-  Actions On(const LeaderCame& event);
+  Actions On(const LeaderConnected& event);
   // The other events apply only to app-held branches.
   template <typename Other>
   Actions On(const Other&) {
@@ -57,7 +57,7 @@ class AgentHeld {
  private:
   enum class Session : uint8_t {
     kNone,
-    kRests,
+    kIdle,
     kWorks,  // A statement is running, and WorkEnded will follow.
     kHolds,  // The prepared branch is attached to it.
   };
@@ -72,7 +72,7 @@ class AgentHeld {
   void Start(Decision decision, Actions& actions);
 
   BranchPhase phase_ = BranchPhase::kOpen;  // Up to the vote; ending_ has the later phases.
-  Session session_ = Session::kRests;
+  Session session_ = Session::kIdle;
   PendingVote vote_;
   std::optional<Refusal> expired_;  // It has expired, but the running work may still prepare it.
   bool unclear_ = false;            // Voted NO, but may be prepared nevertheless.

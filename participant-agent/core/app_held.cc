@@ -115,7 +115,7 @@ AppHeld::Actions AppHeld::On(const LookedUp& event) {
   return actions;
 }
 
-AppHeld::Actions AppHeld::On(const LookFailed& event) {
+AppHeld::Actions AppHeld::On(const LookupFailed& event) {
   Actions actions;
   if (phase_ == BranchPhase::kPreparing) {
     if (event.refusal.has_value() && !told_abort_) {
@@ -156,7 +156,7 @@ void AppHeld::Expired(Actions& actions) {
 
 // ---- Phase two ----------------------------------------------------------------------------------
 
-AppHeld::Actions AppHeld::On(const CommitTold& event) {
+AppHeld::Actions AppHeld::On(const CommitReceived& event) {
   Actions actions;
   switch (phase()) {
     case BranchPhase::kOpen:
@@ -186,7 +186,7 @@ AppHeld::Actions AppHeld::On(const CommitTold& event) {
   return actions;
 }
 
-AppHeld::Actions AppHeld::On(const AbortTold& event) {
+AppHeld::Actions AppHeld::On(const AbortReceived& event) {
   Actions actions;
   vote_.withdrawn = true;
   if (!std::exchange(told_abort_, true) && vote_.refusal.cause == Cause::kNone) {
@@ -213,7 +213,7 @@ AppHeld::Actions AppHeld::On(const AbortTold& event) {
 }
 
 // There may be nothing to roll back, and in that case no session may be killed.
-void AppHeld::StartAbort(const AbortTold& event, Actions& actions) {
+void AppHeld::StartAbort(const AbortReceived& event, Actions& actions) {
   phase_ = BranchPhase::kFinishing;
   attempt_ = 0;
   ending_.TakeDecision(event.evidence);
@@ -298,7 +298,7 @@ void AppHeld::Withdraw(Actions& actions) {
   actions.push_back(SendLost{vote_.refusal});
 }
 
-AppHeld::Actions AppHeld::On(const LeaderCame&) {
+AppHeld::Actions AppHeld::On(const LeaderConnected&) {
   Actions actions;
   if (phase() == BranchPhase::kPrepared && listed_ == Listed::kWithdrawn) {
     actions.push_back(SendLost{vote_.refusal});

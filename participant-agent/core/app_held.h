@@ -19,7 +19,7 @@ namespace assent::agent {
 class AppHeld {
  public:
   // `word`: the branch's state in the journal.
-  AppHeld(HeldByApp held, JournalWord word) : held_(held), ending_(word) {}
+  AppHeld(HeldByApp held, JournalState word) : held_(held), ending_(word) {}
   // For a branch that the agent began to finish before it knew that the branch is app-held.
   AppHeld(HeldByApp held, Ending under_way);
 
@@ -32,11 +32,11 @@ class AppHeld {
   Actions On(const VoteAsked& event);
   Actions On(const PrepareAsked& event);
   Actions On(const LookedUp& event);
-  Actions On(const LookFailed& event);
+  Actions On(const LookupFailed& event);
   Actions On(const DeadlinePassed& event);
   Actions On(const LaterEpochAnnounced& event);
-  Actions On(const CommitTold& event);
-  Actions On(const AbortTold& event);
+  Actions On(const CommitReceived& event);
+  Actions On(const AbortReceived& event);
   Actions On(const GracePassed& event);
   Actions On(const Overruled& event);
   Actions On(const FinishAnswered& event);
@@ -44,7 +44,7 @@ class AppHeld {
   Actions On(const StillListed& event);
   Actions On(const Vanished& event);
   Actions On(const StillUndecided& event);
-  Actions On(const LeaderCame& event);
+  Actions On(const LeaderConnected& event);
   // The other events apply only to agent-held branches.
   template <typename Other>
   Actions On(const Other&) {
@@ -61,7 +61,7 @@ class AppHeld {
 
   void Look(Actions& actions);
   void Expired(Actions& actions);
-  void StartAbort(const AbortTold& event, Actions& actions);
+  void StartAbort(const AbortReceived& event, Actions& actions);
   void Withdraw(Actions& actions);
 
   HeldByApp held_;

@@ -28,12 +28,12 @@ class Branch {
   // A branch that was prepared before this agent started, or by another agent. `word`: its state in
   // the journal. `listed`: the evidence from a listing, used if the decision carries none. That
   // evidence may show that another party finished the branch, but does not imply a vote.
-  static Branch Adopted(const std::string& evidence, JournalWord word, std::string listed = "") {
+  static Branch Adopted(const std::string& evidence, JournalState word, std::string listed = "") {
     return Branch(AgentHeld(evidence, word, std::move(listed)));
   }
 
   // A branch on a session of the application, which has prepared it or will. `word`: as in Adopted.
-  static Branch HeldBy(HeldByApp app, JournalWord word = JournalWord::kNothing) {
+  static Branch HeldBy(HeldByApp app, JournalState word = JournalState::kNothing) {
     return Branch(AppHeld(app, word));
   }
 

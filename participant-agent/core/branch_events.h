@@ -17,7 +17,7 @@ namespace assent::agent {
 using branch::Cause;
 using branch::CauseName;
 using branch::Decision;
-using branch::JournalWord;
+using branch::JournalState;
 using link::BranchState;
 using link::Vote;
 // The reason for a NO, with details for operators.
@@ -53,12 +53,12 @@ struct SessionRolledBack {
 };
 struct DeadlinePassed {};
 struct LaterEpochAnnounced {};  // The epoch that issued the gtrid is over.
-struct CommitTold {
+struct CommitReceived {
   std::string evidence;
   // The evidence from a listing. After END there may be no other source.
   std::string listed = {};
 };
-struct AbortTold {
+struct AbortReceived {
   std::string evidence;
   // The evidence from a listing, if no vote supplied any. It may show that the branch was finished
   // manually.
@@ -86,7 +86,7 @@ struct DatabaseReached {};
 struct Vanished {};
 // A listing that began after the last change of phase shows the branch as prepared.
 struct StillListed {};
-struct LeaderCame {};  // A leader connected: repeat the reports that it may have missed.
+struct LeaderConnected {};  // A leader connected: repeat the reports that it may have missed.
 
 // App-held branches only.
 struct VoteAsked {};  // By the application itself, with BranchService.Vote.
@@ -96,7 +96,7 @@ struct LookedUp {
   Refusal refusal;        // If not prepared.
   history::Stamp stamp{};
 };
-struct LookFailed {
+struct LookupFailed {
   // Set if an administrator must act before the database can be queried. Otherwise the database is
   // unreachable.
   std::optional<Refusal> refusal = {};
@@ -106,9 +106,9 @@ struct StillUndecided {};  // An inquiry found that the coordinator has not deci
 
 using BranchEvent =
     std::variant<WorkBegan, WorkEnded, PrepareAsked, PrepareAnswered, SessionRolledBack,
-                 DeadlinePassed, LaterEpochAnnounced, CommitTold, AbortTold, Overruled,
-                 FinishAnswered, DatabaseReached, Vanished, StillListed, LeaderCame, VoteAsked,
-                 LookedUp, LookFailed, GracePassed, StillUndecided>;
+                 DeadlinePassed, LaterEpochAnnounced, CommitReceived, AbortReceived, Overruled,
+                 FinishAnswered, DatabaseReached, Vanished, StillListed, LeaderConnected, VoteAsked,
+                 LookedUp, LookupFailed, GracePassed, StillUndecided>;
 
 // ---- Actions, to be performed in order ----------------------------------------------------------
 
@@ -133,23 +133,23 @@ struct AnswerVote {
 struct SendLost {
   Refusal refusal;
 };
-struct WriteWill {};
+struct WriteCommitIntent {};
 struct WriteDone {
   bool inferred = false;    // The branch was absent, and the journal had only WILL.
   bool by_journal = false;  // The database had no evidence either.
 };
 // This agent's statements certainly had no effect. After a restart, WILL must not attribute another
 // party's action to this agent.
-struct EraseWill {};
+struct EraseCommitIntent {};
 struct FinishOnSession {
   Decision decision = Decision::kAbort;
   std::string evidence;
-  JournalWord word = JournalWord::kNothing;
+  JournalState word = JournalState::kNothing;
 };
 struct FinishInPool {
   Decision decision = Decision::kAbort;
   std::string evidence;
-  JournalWord word = JournalWord::kNothing;
+  JournalState word = JournalState::kNothing;
   uint32_t attempt = 0;  // 0: immediately; otherwise after a backoff that grows with it.
   bool slowly = false;   // An administrator must act first.
   // Set for a backlog branch, decided long ago: its position in the backlog. Branches that a caller
@@ -177,8 +177,8 @@ struct AwaitApplication {};
 
 using BranchAction =
     std::variant<InterruptWork, RunPrepare, RollBackSession, ReleaseSession, SendVote, AnswerVote,
-                 SendLost, WriteWill, WriteDone, EraseWill, FinishOnSession, FinishInPool,
-                 ReachDatabase, SendFinished, LookUp, AwaitApplication>;
+                 SendLost, WriteCommitIntent, WriteDone, EraseCommitIntent, FinishOnSession,
+                 FinishInPool, ReachDatabase, SendFinished, LookUp, AwaitApplication>;
 
 // The properties of an app-held branch that affect the protocol.
 struct HeldByApp {

@@ -9,7 +9,7 @@ link::FinishReported FinishReport(const Gid& gid, const SendFinished& action,
                                   const FinishEvidence& evidence) {
   link::FinishReported report{
       .gid = gid, .state = action.state, .detail = action.detail, .unlisted = action.unlisted};
-  if (report.state == BranchState::kCommitted && evidence.word == JournalWord::kWill) {
+  if (report.state == BranchState::kCommitted && evidence.word == JournalState::kWill) {
     report.detail = link::kCommitUnconfirmed;
   }
   if (evidence.rollback_unproven) {
@@ -24,10 +24,10 @@ link::FinishReported FinishReport(const Gid& gid, const SendFinished& action,
   return report;
 }
 
-void RepeatCommit(const Gid& gid, JournalWord word, const Branch* branch, bool is_voter,
+void RepeatCommit(const Gid& gid, JournalState word, const Branch* branch, bool is_voter,
                   link::AgentInput* out) {
   if (branch != nullptr && !branch->over()) return;  // Listed again: it must be redone.
-  if (word == JournalWord::kDone) {
+  if (word == JournalState::kDone) {
     out->finished.push_back({.gid = gid, .state = BranchState::kCommitted, .detail = ""});
   } else if (branch == nullptr && !is_voter) {
     out->finished.push_back({.gid = gid,
@@ -36,7 +36,7 @@ void RepeatCommit(const Gid& gid, JournalWord word, const Branch* branch, bool i
   }
 }
 
-void RepeatVote(const Gid& gid, const quorum::Voter& voter, const Branch* branch, JournalWord word,
+void RepeatVote(const Gid& gid, const quorum::Voter& voter, const Branch* branch, JournalState word,
                 link::AgentInput* out) {
   const std::optional<quorum::Value>& outcome = voter.outcome();
   // A reader agrees with any outcome, and a transaction of readers commits without a ballot.
@@ -44,7 +44,7 @@ void RepeatVote(const Gid& gid, const quorum::Voter& voter, const Branch* branch
     out->inquiries.push_back({.gid = gid, .evidence = {}, .voter = true});
   } else if (branch == nullptr || (branch->over() && !branch->heuristic())) {
     const bool commit = *outcome == quorum::Value::kCommit;
-    const bool will_alone = commit && word == JournalWord::kWill;
+    const bool will_alone = commit && word == JournalState::kWill;
     out->finished.push_back({.gid = gid,
                              .state = commit ? BranchState::kCommitted : BranchState::kRolledBack,
                              .detail = std::string(will_alone ? link::kCommitUnconfirmed : "")});
@@ -105,8 +105,8 @@ Known KnownOf(const Branch& branch, MonotonicTime since) {
   return {.knowledge = Knowledge::kOver, .since = since};
 }
 
-Known KnownOf(JournalWord word) {
-  return {.knowledge = word == JournalWord::kDone ? Knowledge::kOver : Knowledge::kNothing};
+Known KnownOf(JournalState word) {
+  return {.knowledge = word == JournalState::kDone ? Knowledge::kOver : Knowledge::kNothing};
 }
 
 }  // namespace assent::agent

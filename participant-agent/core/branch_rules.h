@@ -35,7 +35,7 @@ inline bool IsCommitProven(const WriteDone& done, bool has_evidence) {
 
 // Qualifies a branch's report with the limits of its evidence.
 struct FinishEvidence {
-  JournalWord word = JournalWord::kNothing;
+  JournalState word = JournalState::kNothing;
   bool rollback_unproven = false;  // See RollbackProof.
   bool commit_undone = false;      // A hazard that was prepared again after its commit.
 };
@@ -44,9 +44,9 @@ link::FinishReported FinishReport(const Gid& gid, const SendFinished& action,
 
 // These repeat a journal entry to a new leader, because its forget may have been lost. A leader
 // that has logged END replies with another. `branch` is null if it is not in memory.
-void RepeatCommit(const Gid& gid, JournalWord word, const Branch* branch, bool is_voter,
+void RepeatCommit(const Gid& gid, JournalState word, const Branch* branch, bool is_voter,
                   link::AgentInput* out);
-void RepeatVote(const Gid& gid, const quorum::Voter& voter, const Branch* branch, JournalWord word,
+void RepeatVote(const Gid& gid, const quorum::Voter& voter, const Branch* branch, JournalState word,
                 link::AgentInput* out);
 
 // A voter's evidence about a lost decision (protocols.md 10.1).
@@ -54,6 +54,6 @@ link::BranchFact FactOfVoter(const Gid& gid, const quorum::Voter& voter);
 
 // The input of RecoveryScan for a branch in memory, and for one known only from the journal.
 Known KnownOf(const Branch& branch, MonotonicTime since);
-Known KnownOf(JournalWord word);
+Known KnownOf(JournalState word);
 
 }  // namespace assent::agent

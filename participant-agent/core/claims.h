@@ -28,14 +28,14 @@ class Claims {
   // As link::Claim::state, or kCommitting for WILL alone.
   // `branch` may be null. No answer while the agent is finishing the branch:
   // WILL is then also written for a commit that will find nothing.
-  std::optional<BranchState> Of(const Gid& gid, const Branch* branch, JournalWord word) const {
+  std::optional<BranchState> Of(const Gid& gid, const Branch* branch, JournalState word) const {
     if (branch != nullptr && branch->phase() == Branch::Phase::kFinishing) return std::nullopt;
     // The heuristic report may arrive after this answer, which would let the leader withdraw the
     // hazard.
     if (branch != nullptr && branch->heuristic() && !branch->hazard()) return std::nullopt;
     if (rolled_back_.gids.contains(gid)) return BranchState::kRolledBack;
-    if (word == JournalWord::kWill) return BranchState::kCommitting;
-    return word == JournalWord::kNothing ? BranchState::kHazard : BranchState::kCommitted;
+    if (word == JournalState::kWill) return BranchState::kCommitting;
+    return word == JournalState::kNothing ? BranchState::kHazard : BranchState::kCommitted;
   }
 
  private:

@@ -17,7 +17,7 @@ void ClusterBinding::Left() {
   groups_.clear();
 }
 
-void ClusterBinding::LeaderCame(uint64_t term, uint32_t group) {
+void ClusterBinding::LeaderConnected(uint64_t term, uint32_t group) {
   Group& its = At(group);
   its.term = std::max(its.term, term);
   its.opened.EpochBegan(its.term);

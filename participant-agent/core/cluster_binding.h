@@ -27,7 +27,7 @@ class ClusterBinding {
   // The agent now follows another group. Discards the terms and gids of the old one.
   void Left();
 
-  void LeaderCame(uint64_t term, uint32_t group = 0);
+  void LeaderConnected(uint64_t term, uint32_t group = 0);
   // Whether no leader of a later term is known.
   bool IsNewest(uint64_t term, uint32_t group = 0) const { return term >= TermOf(group); }
 

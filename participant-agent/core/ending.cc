@@ -15,8 +15,8 @@ void Ending::Start(Decision decision, bool on_session, Actions& actions) {
   rollback_error_.clear();
   // word_ keeps the state from before this operation: the WILL written now says nothing about the
   // past.
-  if (decision == Decision::kCommit && word_ == JournalWord::kNothing) {
-    actions.push_back(WriteWill{});
+  if (decision == Decision::kCommit && word_ == JournalState::kNothing) {
+    actions.push_back(WriteCommitIntent{});
   }
   if (on_session) {
     actions.push_back(FinishOnSession{.decision = decision, .evidence = evidence_, .word = word_});
@@ -29,7 +29,7 @@ void Ending::Take(const FinishAnswered& answer, Actions& actions) {
   if (!under_way()) return;
   const bool commit = decision_ == Decision::kCommit;
   // From now on, this agent's own commit may explain an absent branch.
-  if (!answer.no_effect && commit && word_ == JournalWord::kNothing) word_ = JournalWord::kWill;
+  if (!answer.no_effect && commit && word_ == JournalState::kNothing) word_ = JournalState::kWill;
   switch (answer.finish) {
     // Model: Commit, RollBack.
     case branch::Finish::kDone:
@@ -38,7 +38,7 @@ void Ending::Take(const FinishAnswered& answer, Actions& actions) {
       break;
     case branch::Finish::kTransient:
     case branch::Finish::kRefused:
-      if (std::exchange(overruled_, false)) return TurnRound(actions);
+      if (std::exchange(overruled_, false)) return ReverseDecision(actions);
       if (commit && MutantOn(Mutant::kDoneUnheard)) {
         return End(BranchState::kCommitted, "", actions);
       }
@@ -81,7 +81,7 @@ void Ending::Take(const FinishAnswered& answer, Actions& actions) {
 void Ending::Done(const FinishAnswered& answer, Actions& actions) {
   const bool commit = decision_ == Decision::kCommit;
   if (commit) {
-    actions.push_back(WriteDone{.inferred = answer.no_effect && word_ == JournalWord::kWill,
+    actions.push_back(WriteDone{.inferred = answer.no_effect && word_ == JournalState::kWill,
                                 .by_journal = answer.detail == branch::kCommittedByJournal});
   }
   if (against_) {
@@ -91,26 +91,26 @@ void Ending::Done(const FinishAnswered& answer, Actions& actions) {
   End(commit ? BranchState::kCommitted : BranchState::kRolledBack, "", actions);
 }
 
-void Ending::TurnRound(Actions& actions) {
+void Ending::ReverseDecision(Actions& actions) {
   const bool committed = decision_ == Decision::kCommit;
-  if (committed) actions.push_back(EraseWill{});
+  if (committed) actions.push_back(EraseCommitIntent{});
   against_ = !against_;
   Start(committed ? Decision::kAbort : Decision::kCommit, /*on_session=*/false, actions);
 }
 
 void Ending::Take(const DatabaseReached&, Actions& actions) {
   if (!under_way() || decision_ != Decision::kCommit) return;
-  if (std::exchange(overruled_, false)) return TurnRound(actions);
-  actions.push_back(WriteWill{});
+  if (std::exchange(overruled_, false)) return ReverseDecision(actions);
+  actions.push_back(WriteCommitIntent{});
   actions.push_back(FinishInPool{.decision = decision_, .evidence = evidence_, .word = word_});
 }
 
 void Ending::TryAgain(bool slowly, Actions& actions) {
   if (MutantOn(Mutant::kFinishGivenUp)) return;
   ++attempt_;
-  if (decision_ == Decision::kCommit && word_ == JournalWord::kNothing) {
+  if (decision_ == Decision::kCommit && word_ == JournalState::kNothing) {
     // The wait may last for hours, during which another party may finish the branch.
-    actions.push_back(EraseWill{});
+    actions.push_back(EraseCommitIntent{});
     actions.push_back(ReachDatabase{.attempt = attempt_, .slowly = slowly});
   } else {
     actions.push_back(FinishInPool{.decision = decision_,
@@ -126,7 +126,8 @@ void Ending::End(BranchState state, std::string detail, Actions& actions) {
   state_ = state;
   rollback_error_.clear();
   detail_ = std::move(detail);
-  if (decision_ == Decision::kCommit && heuristic() && !against_) actions.push_back(EraseWill{});
+  if (decision_ == Decision::kCommit && heuristic() && !against_)
+    actions.push_back(EraseCommitIntent{});
   Repeat(actions);
 }
 

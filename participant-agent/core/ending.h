@@ -16,7 +16,7 @@ class Ending {
   using Actions = std::vector<BranchAction>;
 
   // `word`: the branch's state in the journal.
-  explicit Ending(JournalWord word = JournalWord::kNothing) : word_(word) {}
+  explicit Ending(JournalState word = JournalState::kNothing) : word_(word) {}
 
   // ---- Evidence that the database may need to determine an absent branch's outcome ----
   // From a vote, which may have been counted as YES.
@@ -74,7 +74,7 @@ class Ending {
   enum class Phase : uint8_t { kUndecided, kUnderWay, kOver };
 
   void TryAgain(bool slowly, Actions& actions);
-  void TurnRound(Actions& actions);
+  void ReverseDecision(Actions& actions);
   // The database has executed the statement.
   void Done(const FinishAnswered& answer, Actions& actions);
 
@@ -89,7 +89,7 @@ class Ending {
   bool listed_after_decision_ = false;
   bool listed_after_end_ = false;
   bool rolled_back_here_ = false;
-  JournalWord word_;
+  JournalState word_;
   uint32_t attempt_ = 0;
   BranchState state_ = BranchState::kCommitting;
   std::string detail_;

@@ -93,7 +93,7 @@ std::map<Gid, std::string> LockWatch::NamedSessions() const {
   return sessions;
 }
 
-void LockWatch::LeaderCame() {
+void LockWatch::LeaderConnected() {
   asked_ = answers_ = false;
   round_ = answering_ = 0;
   told_ = {};
@@ -132,7 +132,7 @@ std::optional<link::LockWaits> LockWatch::Found(MonotonicTime now, const std::st
                                                 const Detached& detached) {
   looks_ = false;
   too_soon_ = 0;
-  rests_until_ = now + std::max<Duration>(kRest, kRestPerLook * (now - began_));
+  rests_until_ = now + std::max<Duration>(kRest, kPauseFactor * (now - began_));
   // A transaction that acquired or released a session during the sample may be unrelated to the
   // waits seen on it.
   std::erase_if(owners_, [&](const auto& one) {

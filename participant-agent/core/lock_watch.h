@@ -36,7 +36,7 @@ class LockWatch {
   // This many premature samples in a row take about 10 s.
   static constexpr int kTooSoonMax = 40;
   // The pause is at least this multiple of a sample's duration: many waiters make samples costly.
-  static constexpr int kRestPerLook = 4;
+  static constexpr int kPauseFactor = 4;
   // How long the owners of application sessions are kept. The coordinator resends them more often
   // while there are any.
   static constexpr std::chrono::seconds kApplicationsKept{1};
@@ -60,7 +60,7 @@ class LockWatch {
   // names them for its own transactions; the rounds are those of group 0.
   void Ask(MonotonicTime now, const link::LocksAsked& asked, uint32_t group = 0);
   // The leader has changed. The new one has received no waits, and has its own rounds.
-  void LeaderCame();
+  void LeaderConnected();
 
   // The sessions that the coordinators have named, by branch. Older coordinators name no branch.
   std::map<Gid, std::string> NamedSessions() const;
@@ -76,7 +76,7 @@ class LockWatch {
                                        std::vector<branch::LockWait> waits, const Owners& owners,
                                        const Detached& detached = std::nullopt);
   enum class Failure : uint8_t {
-    kPassing,
+    kTransient,
     kTooSoon,  // Too soon after another client's sample: the server's data is stale.
     kRefused,  // An administrator must act.
   };

@@ -11,7 +11,7 @@
 namespace assent::agent {
 
 // Not thread-safe.
-class News {
+class LogDeduplicator {
  public:
   // Returns whether to log `text`, the current message about `subject`.
   bool Is(const std::string& subject, std::string_view text, MonotonicTime now) {

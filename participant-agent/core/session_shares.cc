@@ -30,7 +30,7 @@ SessionShares::Answer SessionShares::Ask(const std::string& resource, const Gtri
   if (!Moves(resource, gtrid, now, &seen)) {
     waits_.erase(gtrid);
     pool.kept_until = now + reservation_;
-    return Answer::kInVain;
+    return Answer::kDeadlock;
   }
   waits_[gtrid] = {.resource = resource, .until = now + reservation_};
   return Answer::kBusy;

@@ -21,15 +21,15 @@ namespace assent::agent {
 class SessionShares {
  public:
   enum class Answer : uint8_t {
-    kTake,     // A session is free, and now counts as taken.
-    kBusy,     // Other transactions hold the sessions, and will release them.
-    kTooMany,  // The transaction itself holds all the sessions.
-    kInVain,   // Deadlock: all are held by transactions that also wait for more.
+    kTake,      // A session is free, and now counts as taken.
+    kBusy,      // Other transactions hold the sessions, and will release them.
+    kTooMany,   // The transaction itself holds all the sessions.
+    kDeadlock,  // Deadlock: all are held by transactions that also wait for more.
   };
 
   // `most`: the sessions of each resource. `reservation`: how long a refused caller keeps its
   // claim.
-  explicit SessionShares(size_t most, Duration reservation = kAsksAgain)
+  explicit SessionShares(size_t most, Duration reservation = kRetryWindow)
       : most_(most), reservation_(reservation) {}
 
   // `client`: the requester. A transaction's sessions of a resource all count for the client that
@@ -40,7 +40,7 @@ class SessionShares {
   void Give(const std::string& resource, const Gtrid& gtrid);
 
   // A refused caller that still wants a session asks again within this time.
-  static constexpr Duration kAsksAgain = std::chrono::seconds(1);
+  static constexpr Duration kRetryWindow = std::chrono::seconds(1);
 
  private:
   struct Holder {

@@ -9,19 +9,19 @@
 
 namespace assent::agent {
 
-Forcer::Forcer(std::string path, FileCalls& calls)
+FsyncWorker::FsyncWorker(std::string path, FileCalls& calls)
     : path_(std::move(path)), calls_(calls), tasks_(SIZE_MAX), thread_([this] { Run(); }) {}
 
-Forcer::~Forcer() {
+FsyncWorker::~FsyncWorker() {
   tasks_.Close();
   thread_.join();
 }
 
-void Forcer::Force(int fd, std::function<void(Status)> done) {
+void FsyncWorker::Force(int fd, std::function<void(Status)> done) {
   tasks_.Post({.fd = fd, .done = std::move(done)});
 }
 
-void Forcer::Run() {
+void FsyncWorker::Run() {
   while (true) {
     const std::vector<Task> tasks = tasks_.Drain();
     if (tasks.empty()) return;

@@ -11,11 +11,11 @@
 
 namespace assent::agent {
 
-class Forcer {
+class FsyncWorker {
  public:
   // `path`: for messages. `calls` must outlive it.
-  Forcer(std::string path, FileCalls& calls);
-  ~Forcer();  // Completes all queued requests first.
+  FsyncWorker(std::string path, FileCalls& calls);
+  ~FsyncWorker();  // Completes all queued requests first.
 
   // Fsyncs and then closes `fd`. `done` runs on the worker thread.
   void Force(int fd, std::function<void(Status)> done);

@@ -37,7 +37,7 @@ struct ClusterPin {
 class Journal {
  public:
   // What was said last of a gid that the group has not yet forgotten.
-  using Word = branch::JournalWord;
+  using Word = branch::JournalState;
 
   // What this process has written so far.
   struct Counts {

@@ -124,9 +124,9 @@ Status JournalFile::Append(std::string_view bytes) {
 }
 
 void JournalFile::Force(std::function<void(Status)> done) {
-  if (forcer_ == nullptr) forcer_ = std::make_unique<Forcer>(path_, calls_);
+  if (fsync_worker_ == nullptr) fsync_worker_ = std::make_unique<FsyncWorker>(path_, calls_);
   // Its own descriptor: the file may be replaced meanwhile.
-  forcer_->Force(::dup(fd_), std::move(done));
+  fsync_worker_->Force(::dup(fd_), std::move(done));
 }
 
 Status JournalFile::Reserve() {

@@ -45,7 +45,7 @@ class JournalFile final : public JournalStore {
   const std::string directory_;
   const std::string path_;
   FileCalls& calls_;
-  std::unique_ptr<Forcer> forcer_;  // Once it is needed.
+  std::unique_ptr<FsyncWorker> fsync_worker_;  // Once it is needed.
   int fd_ = -1;
   size_t size_ = 0;
   size_t reserved_ = 0;  // Up to this offset.

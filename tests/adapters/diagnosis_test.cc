@@ -141,7 +141,7 @@ TEST(Trial, IsReadBackFromXaRecover) {
 }
 
 TEST(Trial, IsEndedByRecoveryOnceNobodyDoes) {
-  LeftTrials left;
+  AbandonedTrials left;
   const std::chrono::steady_clock::time_point begin{};
   EXPECT_THAT(left.Due({"a"}, begin), IsEmpty());
   EXPECT_THAT(left.Due({"a", "b"}, begin + seconds(19)), IsEmpty());

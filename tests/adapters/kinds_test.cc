@@ -42,7 +42,7 @@ TEST(KindsTest, EachIsDescribedInFullAndHasAnAdapter) {
 TEST(KindsTest, HandSqlEndsABranchAsItsApplicationWould) {
   for (const Kind& kind : Kinds()) {
     const BranchStatements steps = kind.statements(kGid);
-    const HandSql sql = kind.hand_sql(kGid);
+    const ManualSql sql = kind.manual_sql(kGid);
     EXPECT_EQ(sql.commit, steps.commit + ";");
     EXPECT_EQ(sql.rollback, steps.rollback + ";");
     EXPECT_FALSE(sql.inspect.empty());

@@ -43,7 +43,7 @@ TEST_P(MariadbOnly, AWaitPointAtWhichNoVoteWaitsForAReplicaIsWarnedOf) {
 
 TEST_P(MariadbOnly, HandSqlShowsTheBranchAsItIsWritten) {
   Prepared branch = PrepareAndClose();
-  auto sql = HandSqlOf(branch.gid);
+  auto sql = ManualSqlOf(branch.gid);
   auto rows = server().Query(sql.inspect);
   ASSERT_TRUE(rows.ok()) << rows.status().ToString();
   ASSERT_EQ(rows->size(), 1u);
@@ -114,7 +114,7 @@ TEST_P(MariadbOnly, IdentityWithoutConfigurationIsAUuidInTheDatabase) {
   Prepared branch = PrepareIncrement(*one, FreshGid());
   EXPECT_EQ(branch.evidence.rfind("id=" + *identity + " ", 0), 0u) << branch.evidence;
   EXPECT_EQ(
-      branch.session->FinishPrepared(Decision::kCommit, branch.evidence, JournalWord::kNothing)
+      branch.session->FinishPrepared(Decision::kCommit, branch.evidence, JournalState::kNothing)
           .finish,
       Finish::kDone);
 
@@ -122,7 +122,7 @@ TEST_P(MariadbOnly, IdentityWithoutConfigurationIsAUuidInTheDatabase) {
   // done either, and never becomes so by looking at the wrong data.
   ASSERT_TRUE(server().Execute("DROP TABLE assent_identity").ok());
   auto finish = OpenFinish(*one);
-  EXPECT_EQ(Commit(*finish, FreshGid(), branch.evidence, JournalWord::kWill).finish,
+  EXPECT_EQ(Commit(*finish, FreshGid(), branch.evidence, JournalState::kWill).finish,
             Finish::kTransient);
   EXPECT_NE(*one->Identity(), *identity);
 }
@@ -143,10 +143,10 @@ TEST_P(MariadbOnly, NoIdentityToBeHadIsFatalWithARemedy) {
   Prepared branch = PrepareAndClose();
   auto finish = OpenFinish(*poor);
   EXPECT_EQ(Settle([&] {
-              return Commit(*finish, branch.gid, branch.evidence, JournalWord::kNothing);
+              return Commit(*finish, branch.gid, branch.evidence, JournalState::kNothing);
             }).finish,
             Finish::kDone);
-  EXPECT_EQ(Commit(*finish, branch.gid, branch.evidence, JournalWord::kWill).finish,
+  EXPECT_EQ(Commit(*finish, branch.gid, branch.evidence, JournalState::kWill).finish,
             Finish::kTransient);
 
   options.identity = "named";

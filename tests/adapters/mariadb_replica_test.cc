@@ -59,7 +59,7 @@ class MariadbReplica : public ::testing::Test {
     auto session = OpenFinish(resource);
     FinishAnswer answer;
     test_support::WaitUntil([&] {
-      answer = session->Commit(gid, "", JournalWord::kWill);
+      answer = session->Commit(gid, "", JournalState::kWill);
       return answer.finish != Finish::kTransient || answer.session_lost;
     });
     return answer;

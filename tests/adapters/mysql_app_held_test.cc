@@ -117,7 +117,7 @@ TEST_P(MysqlAppHeld, NoCommitIsLostWhenAPoolResetsTheSession) {
     PrepareIncrement(*session, gid);
     const Evidence evidence = VoteYes(*finish, Named(gid, *session));
     ASSERT_TRUE(round % 2 == 0 ? session->ChangeUser() : session->ResetConnection());
-    FinishAnswer answer = Commit(*finish, gid, evidence, JournalWord::kNothing);
+    FinishAnswer answer = Commit(*finish, gid, evidence, JournalState::kNothing);
     ASSERT_EQ(answer.finish, Finish::kDone) << Describe(answer);
     ASSERT_EQ(N(), std::to_string(++committed));
     EXPECT_FALSE(session->Lives());
@@ -138,7 +138,7 @@ TEST_P(MysqlAppHeld, ClosesTheSessionThatHoldsTheBranch) {
     PrepareIncrement(*session, gid);
     const Evidence evidence = VoteYes(*finish, Named(gid, *session));
     FinishAnswer answer = decision == Decision::kCommit
-                              ? Commit(*finish, gid, evidence, JournalWord::kNothing)
+                              ? Commit(*finish, gid, evidence, JournalState::kNothing)
                               : Rollback(*finish, gid, evidence);
     EXPECT_EQ(answer.finish, Finish::kDone) << Describe(answer);
     EXPECT_FALSE(session->Lives());
@@ -184,7 +184,7 @@ TEST_P(MysqlAppHeld, AReusedConnectionIdIsNotClosed) {
   server().Kill9();
   ASSERT_TRUE(server().Start().ok());
   auto innocent = Reconnect(id);
-  FinishAnswer answer = Commit(*OpenFinish(resource()), gid, evidence, JournalWord::kNothing);
+  FinishAnswer answer = Commit(*OpenFinish(resource()), gid, evidence, JournalState::kNothing);
   EXPECT_EQ(answer.finish, Finish::kDone) << Describe(answer);
   EXPECT_EQ(N(), "1");
   EXPECT_TRUE(innocent->Lives());
@@ -198,10 +198,10 @@ TEST_P(MysqlAppHeld, AbsenceIsTheApplicationsOwnDoing) {
   const Evidence finishes = VoteYes(*finish, Named(committed, *session, true));
   const Evidence holds = VoteYes(*finish, Named(committed, *session, false));
   ASSERT_TRUE(session->Run(StatementsOf(committed).commit));
-  FinishAnswer answer = Commit(*finish, committed, finishes, JournalWord::kNothing);
+  FinishAnswer answer = Commit(*finish, committed, finishes, JournalState::kNothing);
   EXPECT_EQ(answer.finish, Finish::kDone) << Describe(answer);
   EXPECT_TRUE(session->Lives()) << "it may be in use for something else by now";
-  answer = Commit(*finish, committed, holds, JournalWord::kNothing);
+  answer = Commit(*finish, committed, holds, JournalState::kNothing);
   EXPECT_EQ(answer.finish, Finish::kHazard) << "it was not the application's to end";
 
   const Gid rolled_back = FreshGid();
@@ -244,7 +244,7 @@ TEST_P(MysqlAppHeld, MissingPrivilegesAreNamed) {
   }
   // Whoever ends its branch itself may do without; if it does not, the agent can't.
   const Evidence evidence = VoteYes(*OpenFinish(*modest), Named(gid, *session, true));
-  FinishAnswer answer = Commit(*OpenFinish(*modest), gid, evidence, JournalWord::kNothing);
+  FinishAnswer answer = Commit(*OpenFinish(*modest), gid, evidence, JournalState::kNothing);
   EXPECT_EQ(answer.finish, Finish::kRefused) << Describe(answer);
   EXPECT_TRUE(answer.session_lost) << "a new one feels the GRANT";
   EXPECT_TRUE(answer.no_effect);
@@ -256,11 +256,11 @@ TEST_P(MysqlAppHeld, MissingPrivilegesAreNamed) {
   PrepareIncrement(*other, ended, 2);
   const Evidence voted = VoteYes(*OpenFinish(*modest), Named(ended, *other, true));
   other->Run("XA COMMIT " + XaLiteral(ended));
-  answer = Commit(*OpenFinish(*modest), ended, voted, JournalWord::kNothing);
+  answer = Commit(*OpenFinish(*modest), ended, voted, JournalState::kNothing);
   EXPECT_EQ(answer.finish, Finish::kDone) << Describe(answer);
 
   ASSERT_TRUE(server().Execute("GRANT PROCESS, " + admin + also + " ON *.* TO " + user).ok());
-  answer = Commit(*OpenFinish(*modest), gid, evidence, JournalWord::kNothing);
+  answer = Commit(*OpenFinish(*modest), gid, evidence, JournalState::kNothing);
   EXPECT_EQ(answer.finish, Finish::kDone) << Describe(answer);
   EXPECT_EQ(N(), "1");
 }

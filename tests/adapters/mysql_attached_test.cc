@@ -24,7 +24,7 @@ TEST_P(MysqlAttached, OneWaitServesAllBranchesWhoseSessionsHaveEnded) {
   auto finish = OpenFinish(resource());
   const auto begun = std::chrono::steady_clock::now();
   for (const Prepared& branch : branches) {
-    FinishAnswer answer = finish->Commit(branch.gid, branch.evidence, JournalWord::kWill);
+    FinishAnswer answer = finish->Commit(branch.gid, branch.evidence, JournalState::kWill);
     // On a busy machine the wait that began with the first branch may be over for the others.
     const bool over = std::chrono::steady_clock::now() - begun >= mysql::kGrace;
     if (&branch != &branches.front() && over && answer.finish == Finish::kDone) continue;
@@ -32,7 +32,7 @@ TEST_P(MysqlAttached, OneWaitServesAllBranchesWhoseSessionsHaveEnded) {
     EXPECT_TRUE(answer.no_effect);
   }
   for (const Prepared& branch : branches) {
-    EXPECT_EQ(CommitSettled(*finish, branch, JournalWord::kWill).finish, Finish::kDone);
+    EXPECT_EQ(CommitSettled(*finish, branch, JournalState::kWill).finish, Finish::kDone);
   }
   EXPECT_EQ(N(1) + N(2) + N(3), "111");
 }
@@ -62,9 +62,9 @@ TEST_P(MysqlAttached, AnotherConnectionWithTheOldNumberHoldsNothingBack) {
 TEST_P(MysqlAttached, ABranchThatWasEndedWithItsSessionIsNotCalledCommitted) {
   Prepared branch = PrepareIncrement();
   KillConnection(std::to_string(mysql::ParseEvidence(branch.evidence).preparer->connection_id));
-  ByHand(HandSqlOf(branch.gid).rollback);
+  ByHand(ManualSqlOf(branch.gid).rollback);
   FinishAnswer answer =
-      branch.session->FinishPrepared(Decision::kCommit, branch.evidence, JournalWord::kNothing);
+      branch.session->FinishPrepared(Decision::kCommit, branch.evidence, JournalState::kNothing);
   EXPECT_EQ(answer.finish, Finish::kTransient) << Describe(answer);
   EXPECT_TRUE(answer.no_effect) << "or the agent's journal would say that it was committed";
   answer = CommitSettled(*OpenFinish(resource()), branch);
@@ -78,7 +78,7 @@ TEST_P(MysqlAttached, TheSessionOfAnAgentThatIsGoneIsClosed) {
   auto finish = OpenFinish(resource());
   FinishAnswer answer;
   EXPECT_TRUE(test_support::WaitUntil([&] {
-    answer = finish->Commit(branch.gid, branch.evidence, JournalWord::kWill);
+    answer = finish->Commit(branch.gid, branch.evidence, JournalState::kWill);
     return answer.finish != Finish::kTransient;
   })) << Describe(answer);
   EXPECT_EQ(answer.finish, Finish::kDone) << Describe(answer);

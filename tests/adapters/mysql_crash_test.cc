@@ -89,7 +89,7 @@ TEST_P(MysqlCrash, ConnectionLostBeforeFinishVerbs) {
   };
   auto finish = OpenFinish(resource());
   KillConnection(newest());
-  FinishAnswer answer = Commit(*finish, branch.gid, branch.evidence, JournalWord::kWill);
+  FinishAnswer answer = Commit(*finish, branch.gid, branch.evidence, JournalState::kWill);
   EXPECT_EQ(answer.finish, Finish::kTransient) << Describe(answer);
   EXPECT_TRUE(answer.session_lost);
   EXPECT_TRUE(Rollback(*finish, branch.gid, branch.evidence).session_lost);
@@ -119,11 +119,11 @@ TEST_P(MysqlCrash, KilledServerCommitsThePreparedBranchAfterwards) {
   FinishAnswer answer;
   if (GetParam().attaches) {
     answer =
-        commits.session->FinishPrepared(Decision::kCommit, commits.evidence, JournalWord::kWill);
+        commits.session->FinishPrepared(Decision::kCommit, commits.evidence, JournalState::kWill);
     EXPECT_EQ(answer.finish, Finish::kTransient) << Describe(answer);
     EXPECT_TRUE(answer.session_lost);
   }
-  answer = Commit(*finish, commits.gid, commits.evidence, JournalWord::kWill);
+  answer = Commit(*finish, commits.gid, commits.evidence, JournalState::kWill);
   EXPECT_EQ(answer.finish, Finish::kTransient) << Describe(answer);
   EXPECT_TRUE(answer.session_lost);
   EXPECT_EQ(unprepared->Prepare().vote, Vote::kNo);
@@ -138,7 +138,7 @@ TEST_P(MysqlCrash, KilledServerCommitsThePreparedBranchAfterwards) {
   auto recovered = finish->Recover();
   ASSERT_TRUE(recovered.ok()) << recovered.status().ToString();
   EXPECT_EQ(recovered->size(), 2u);
-  answer = Commit(*finish, commits.gid, commits.evidence, JournalWord::kWill);
+  answer = Commit(*finish, commits.gid, commits.evidence, JournalState::kWill);
   EXPECT_EQ(answer.finish, Finish::kDone) << Describe(answer);
   answer = Rollback(*finish, aborts.gid, aborts.evidence);
   EXPECT_EQ(answer.finish, Finish::kDone) << Describe(answer);
@@ -161,7 +161,7 @@ TEST_P(MysqlCrash, ServerThatHangsIsGivenUpAfterFinishTimeout) {
   }));
   // The server stays frozen until both calls return, so only their timeouts can end them.
   ASSERT_TRUE(test_support::Freeze(server().pid()));
-  FinishAnswer answer = Commit(*finish, branch.gid, branch.evidence, JournalWord::kWill);
+  FinishAnswer answer = Commit(*finish, branch.gid, branch.evidence, JournalState::kWill);
   auto opened = impatient->OpenFinishSession();
   ASSERT_EQ(kill(server().pid(), SIGCONT), 0);
   EXPECT_EQ(answer.finish, Finish::kTransient) << Describe(answer);
@@ -170,7 +170,8 @@ TEST_P(MysqlCrash, ServerThatHangsIsGivenUpAfterFinishTimeout) {
   EXPECT_EQ(std::get<WorkError>(opened).cause, Cause::kUnavailable);
   // The verb may have reached the server all the same: the journal's word settles it.
   finish = OpenFinish(resource());
-  answer = Settle([&] { return Commit(*finish, branch.gid, branch.evidence, JournalWord::kWill); });
+  answer =
+      Settle([&] { return Commit(*finish, branch.gid, branch.evidence, JournalState::kWill); });
   EXPECT_EQ(answer.finish, Finish::kDone) << Describe(answer);
   EXPECT_EQ(N(), "1");
 }
@@ -199,7 +200,7 @@ TEST_P(MysqlCrash, LostAnswerOfTheVerbIsSettledByWhatWeKnowThatWeSent) {
   for (Decision decision : {Decision::kCommit, Decision::kAbort}) {
     const Prepared& branch = decision == Decision::kCommit ? commits : aborts;
     FinishAnswer answer = End(*branch.session, *OpenFinish(*impatient), decision, branch.gid,
-                              branch.evidence, JournalWord::kWill);
+                              branch.evidence, JournalState::kWill);
     // The verb may be given up before the relay has stopped the server, which would stay stopped.
     EXPECT_TRUE(test_support::WaitUntil([&] { return frozen.exchange(false); }));
     ASSERT_EQ(kill(server().pid(), SIGCONT), 0);
@@ -216,7 +217,7 @@ TEST_P(MysqlCrash, LostAnswerOfTheVerbIsSettledByWhatWeKnowThatWeSent) {
   auto finish = OpenFinish(*impatient);
   abort = RollbackSettled(*finish, aborts);
   EXPECT_EQ(abort.finish, Finish::kDone) << Describe(abort);
-  commit = CommitSettled(*finish, commits, JournalWord::kWill);
+  commit = CommitSettled(*finish, commits, JournalState::kWill);
   EXPECT_EQ(commit.finish, Finish::kDone) << Describe(commit);
   EXPECT_EQ(N(1) + N(2), "10");
   EXPECT_EQ(Rollback(*finish, aborts.gid, aborts.evidence).finish, Finish::kDone) << "repeated";

@@ -115,7 +115,7 @@ class MysqlFailover : public ::testing::TestWithParam<ServerUnderTest> {
   static FinishAnswer Commit(ResourceManager& resource, const Branch& branch) {
     FinishAnswer answer;
     WaitUntil([&] {
-      answer = OpenFinish(resource)->Commit(branch.gid, branch.evidence, JournalWord::kWill);
+      answer = OpenFinish(resource)->Commit(branch.gid, branch.evidence, JournalState::kWill);
       return answer.detail.find("not sent yet") == std::string::npos;
     });
     return answer;
@@ -255,7 +255,7 @@ TEST_P(MysqlFailover, WhatWasCommittedAndIsLostIsFound) {
 
   InspectRequest request{.endings_only = true};
   for (const Branch& branch : {received, lost}) {
-    request.branches.push_back({branch.gid, branch.evidence, JournalWord::kDone});
+    request.branches.push_back({branch.gid, branch.evidence, JournalState::kDone});
   }
   request.limit = test_support::kHangTimeout;
   const auto seen = agent_->Inspect(request);
@@ -275,7 +275,7 @@ TEST_P(MysqlFailover, WhatWasCommittedAndIsLostIsFound) {
   unsure.evidence.erase(number, end - number);
   EXPECT_EQ(Commit(*agent_, unsure).finish, Finish::kHazard);
   const auto seen_of_it =
-      agent_->Inspect({.branches = {{unsure.gid, unsure.evidence, JournalWord::kDone}},
+      agent_->Inspect({.branches = {{unsure.gid, unsure.evidence, JournalState::kDone}},
                        .limit = test_support::kHangTimeout});
   ASSERT_TRUE(seen_of_it.ok()) << seen_of_it.status().ToString();
   EXPECT_EQ(seen_of_it->at(0).found, branch::Found::kUnknown) << seen_of_it->at(0).evidence;

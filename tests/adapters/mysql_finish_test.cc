@@ -41,7 +41,7 @@ INSTANTIATE_TEST_SUITE_P(Servers, MysqlFinish, ::testing::ValuesIn(ServersUnderT
 TEST_P(MysqlFinish, AbsenceOnAReadOnlyServerProvesNothing) {
   ASSERT_TRUE(server().Execute("SET GLOBAL read_only = 1").ok());
   FinishAnswer commit =
-      Commit(*OpenFinish(resource()), FreshGid(), ServerEvidence(), JournalWord::kWill);
+      Commit(*OpenFinish(resource()), FreshGid(), ServerEvidence(), JournalState::kWill);
   FinishAnswer rollback = Rollback(*OpenFinish(resource()), FreshGid(), "");
   auto recovered = OpenFinish(resource())->Recover();
   ASSERT_TRUE(server().Execute("SET GLOBAL read_only = 0").ok());

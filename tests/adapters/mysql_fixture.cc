@@ -230,7 +230,7 @@ ConnectOptions MysqlTest::As(const std::string& user, const std::string& rights,
 }
 
 FinishAnswer MysqlTest::End(WorkSession& session, FinishSession& finish, Decision decision,
-                            const Gid& gid, const Evidence& evidence, JournalWord journal) {
+                            const Gid& gid, const Evidence& evidence, JournalState journal) {
   if (session.AttachedWhenPrepared()) return session.FinishPrepared(decision, evidence, journal);
   return decision == Decision::kCommit ? finish.Commit(gid, evidence, journal)
                                        : finish.Rollback(gid, evidence);
@@ -262,7 +262,7 @@ MysqlTest::Prepared MysqlTest::PrepareAndClose(int id) {
 }
 
 FinishAnswer MysqlTest::Commit(FinishSession& session, const Gid& gid, const Evidence& evidence,
-                               JournalWord journal) {
+                               JournalState journal) {
   return AskWhileNotSentYet([&] { return session.Commit(gid, evidence, journal); });
 }
 

@@ -79,8 +79,8 @@ class MysqlTest : public ::testing::TestWithParam<ServerUnderTest> {
   static std::vector<std::string> PreparedXids();
   // The evidence that names this server.
   Evidence ServerEvidence();
-  HandSql HandSqlOf(const Gid& gid) const {
-    return FindKind(GetParam().is_mariadb ? "mariadb" : "mysql")->hand_sql(gid);
+  ManualSql ManualSqlOf(const Gid& gid) const {
+    return FindKind(GetParam().is_mariadb ? "mariadb" : "mysql")->manual_sql(gid);
   }
   // A user with these rights on the database of the tests, who may list prepared branches. `with`
   // goes on behind CREATE USER.
@@ -95,7 +95,7 @@ class MysqlTest : public ::testing::TestWithParam<ServerUnderTest> {
   // Ends a prepared branch as an agent does: on its session where it is attached to that, else on
   // `finish` (or one of its own).
   FinishAnswer End(WorkSession& session, FinishSession& finish, Decision decision, const Gid& gid,
-                   const Evidence& evidence, JournalWord journal = JournalWord::kNothing);
+                   const Evidence& evidence, JournalState journal = JournalState::kNothing);
   FinishAnswer End(WorkSession& session, Decision decision, const Gid& gid,
                    const Evidence& evidence);
   FinishAnswer End(const Prepared& branch, Decision decision) {
@@ -109,13 +109,13 @@ class MysqlTest : public ::testing::TestWithParam<ServerUnderTest> {
 
   // Asks again while all that the verb waits for is that a closed session be gone for long enough.
   static FinishAnswer Commit(FinishSession& session, const Gid& gid, const Evidence& evidence,
-                             JournalWord journal);
+                             JournalState journal);
   static FinishAnswer Rollback(FinishSession& session, const Gid& gid, const Evidence& evidence);
 
   // Asks again while the answer is kTransient: a session that closed is not gone at once.
   static FinishAnswer Settle(const std::function<FinishAnswer()>& ask);
   static FinishAnswer CommitSettled(FinishSession& session, const Prepared& branch,
-                                    JournalWord journal = JournalWord::kNothing) {
+                                    JournalState journal = JournalState::kNothing) {
     return Settle([&] { return session.Commit(branch.gid, branch.evidence, journal); });
   }
   static FinishAnswer RollbackSettled(FinishSession& session, const Prepared& branch) {

@@ -24,7 +24,7 @@ class MysqlInspect : public MysqlTest {
     return answer.ok() ? *std::move(answer) : std::vector<Inspection>(request.branches.size());
   }
   Inspection InspectOne(const Gid& gid, const Evidence& evidence,
-                        JournalWord journal = JournalWord::kNothing) {
+                        JournalState journal = JournalState::kNothing) {
     return Inspect(resource(), {.branches = {{gid, evidence, journal}}}).front();
   }
   // Waits for the row, on a session of a person.
@@ -115,8 +115,8 @@ TEST_P(MysqlInspect, TellsHowAnAbsentBranchEndedAsFarAsAnybodyKnows) {
   EXPECT_EQ(InspectOne(branch.gid, branch.evidence).found, Found::kRolledBack);
   const Gid other = FreshGid();
   EXPECT_EQ(InspectOne(other, ServerEvidence()).found, Found::kUnknown);
-  EXPECT_EQ(InspectOne(other, ServerEvidence(), JournalWord::kDone).found, Found::kCommitted);
-  const Inspection elsewhere = InspectOne(other, "id=somewhere-else", JournalWord::kDone);
+  EXPECT_EQ(InspectOne(other, ServerEvidence(), JournalState::kDone).found, Found::kCommitted);
+  const Inspection elsewhere = InspectOne(other, "id=somewhere-else", JournalState::kDone);
   EXPECT_EQ(elsewhere.found, Found::kUnknown) << "another server proves nothing";
 }
 

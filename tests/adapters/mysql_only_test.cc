@@ -25,7 +25,7 @@ TEST_P(MysqlOnly, EvidenceIsTheUuidOfTheServer) {
 
 TEST_P(MysqlOnly, HandSqlShowsTheBranchInHexadecimal) {
   Prepared branch = PrepareAndClose();
-  auto sql = HandSqlOf(branch.gid);
+  auto sql = ManualSqlOf(branch.gid);
   EXPECT_EQ(sql.inspect, "XA RECOVER CONVERT XID;");
   auto rows = server().Query(sql.inspect);
   ASSERT_TRUE(rows.ok()) << rows.status().ToString();
@@ -74,7 +74,7 @@ TEST_P(MysqlOnly, ListingNeedsAPrivilegeThatIsNamed) {
   EXPECT_EQ(finish->Recover().status().message().find("Fatal"), std::string::npos);
   EXPECT_EQ(finish->Recover().status().code(), Code::kPermissionDenied);
   // What an unknown gid means can't be found out then; nobody may guess.
-  FinishAnswer answer = Commit(*finish, FreshGid(), ServerEvidence(), JournalWord::kWill);
+  FinishAnswer answer = Commit(*finish, FreshGid(), ServerEvidence(), JournalState::kWill);
   EXPECT_EQ(answer.finish, Finish::kRefused) << Describe(answer);
   EXPECT_NE(answer.detail.find("XA_RECOVER_ADMIN"), std::string::npos) << Describe(answer);
   EXPECT_EQ(answer.detail.find("Fatal"), std::string::npos) << Describe(answer);
@@ -106,7 +106,7 @@ INSTANTIATE_TEST_SUITE_P(Servers, MysqlDetached, ::testing::ValuesIn(DetachingSe
 
 TEST_P(MysqlDetached, SessionIsFreeAfterTheVote) {
   Prepared first = PrepareIncrement(1);
-  EXPECT_EQ(first.session->FinishPrepared(Decision::kCommit, first.evidence, JournalWord::kNothing)
+  EXPECT_EQ(first.session->FinishPrepared(Decision::kCommit, first.evidence, JournalState::kNothing)
                 .finish,
             Finish::kTransient)
       << "the session has no branch any more";
@@ -117,7 +117,7 @@ TEST_P(MysqlDetached, SessionIsFreeAfterTheVote) {
   EXPECT_EQ(PreparedCount(), 2u);
   // Both from elsewhere, while their session lives.
   auto finish = OpenFinish(resource());
-  EXPECT_EQ(Commit(*finish, second, vote.evidence, JournalWord::kNothing).finish, Finish::kDone);
+  EXPECT_EQ(Commit(*finish, second, vote.evidence, JournalState::kNothing).finish, Finish::kDone);
   EXPECT_EQ(Rollback(*finish, first.gid, first.evidence).finish, Finish::kDone);
   EXPECT_EQ(N(1) + N(2), "01");
   MustStart(*first.session, FreshGid());
@@ -132,7 +132,7 @@ TEST_P(MysqlDetached, KilledSessionTakesNothingWithIt) {
   PrepareAnswer vote = session->Prepare();
   ASSERT_EQ(vote.vote, Vote::kYes);
   KillConnection(id);
-  FinishAnswer answer = Commit(*OpenFinish(resource()), gid, vote.evidence, JournalWord::kNothing);
+  FinishAnswer answer = Commit(*OpenFinish(resource()), gid, vote.evidence, JournalState::kNothing);
   EXPECT_EQ(answer.finish, Finish::kDone) << Describe(answer);
   EXPECT_EQ(N(), "1");
 }

@@ -52,7 +52,8 @@ TEST_P(MysqlPrimary, NothingIsEndedOnAReadOnlyServer) {
   Prepared aborts = PrepareAndClose(2);
   Prepared own = PrepareIncrement(3);
   ASSERT_TRUE(server().Execute("SET GLOBAL read_only = 1").ok());
-  ExpectNotSent(Commit(*OpenFinish(resource()), commits.gid, commits.evidence, JournalWord::kWill));
+  ExpectNotSent(
+      Commit(*OpenFinish(resource()), commits.gid, commits.evidence, JournalState::kWill));
   ExpectNotSent(Rollback(*OpenFinish(resource()), aborts.gid, aborts.evidence));
   ExpectNotSent(End(*own.session, Decision::kCommit, own.gid, own.evidence));
   EXPECT_EQ(PreparedCount(), 3u);
@@ -72,7 +73,7 @@ TEST_P(MysqlPrimary, NothingIsEndedOnAReplicaWhoeverItReplicatesFrom) {
     Prepared branch = PrepareAndClose();
     StartReplica(name, "IO_THREAD");
     auto finish = OpenFinish(resource());
-    ExpectNotSent(Commit(*finish, branch.gid, branch.evidence, JournalWord::kWill));
+    ExpectNotSent(Commit(*finish, branch.gid, branch.evidence, JournalState::kWill));
     EXPECT_EQ(OpenFinish(resource())->Recover().status().code(), Code::kUnavailable);
     EXPECT_THAT(Fatals(MustProbe(resource())), HasSubstr("replica="));
     StopReplica(name);
@@ -97,7 +98,7 @@ TEST_P(MysqlPrimary, EveryWordForReadOnlyIsUnderstood) {
     auto other = MakeMysql(options);
     if (word != "OFF") {
       ExpectNotSent(
-          Commit(*OpenFinish(*other), branch.gid, branch.evidence, JournalWord::kNothing));
+          Commit(*OpenFinish(*other), branch.gid, branch.evidence, JournalState::kNothing));
       EXPECT_EQ(OpenFinish(*other)->Recover().status().code(), Code::kUnavailable) << word;
       continue;
     }
@@ -142,7 +143,7 @@ TEST_P(MysqlPrimary, AFailedCommitIsJudgedByWhatIsLeft) {
   auto finish = OpenFinish(*failing);
   FinishAnswer answer;
   ASSERT_TRUE(test_support::WaitUntil([&] {
-    answer = Commit(*finish, branch.gid, branch.evidence, JournalWord::kWill);
+    answer = Commit(*finish, branch.gid, branch.evidence, JournalState::kWill);
     return !answer.code.empty();
   }));
   EXPECT_EQ(answer.code, "1401/XAE03");
@@ -150,10 +151,11 @@ TEST_P(MysqlPrimary, AFailedCommitIsJudgedByWhatIsLeft) {
   EXPECT_TRUE(answer.no_effect) << "the branch is still there";
 
   roll_back = true;
-  answer = Settle([&] { return Commit(*finish, branch.gid, branch.evidence, JournalWord::kWill); });
+  answer =
+      Settle([&] { return Commit(*finish, branch.gid, branch.evidence, JournalState::kWill); });
   EXPECT_EQ(answer.finish, Finish::kHazard) << Describe(answer);
   // Nor does another session take the journal's word for it later.
-  answer = Commit(*OpenFinish(*failing), branch.gid, branch.evidence, JournalWord::kWill);
+  answer = Commit(*OpenFinish(*failing), branch.gid, branch.evidence, JournalState::kWill);
   EXPECT_EQ(answer.finish, Finish::kHazard) << Describe(answer);
   EXPECT_EQ(N(), "0");
 }

@@ -38,7 +38,7 @@ TEST(ReplicaGtids, WhetherItHasAll) {
 
 TEST(ReplicaGtids, WhetherTheyCameFromThePrimary) {
   const auto of_mariadb = [](const char* applied) {
-    return StemsFrom(Flavour::kMariadb, applied, "0-2-20", "0-1-10,0-2-20,");
+    return IsReplicatedFrom(Flavour::kMariadb, applied, "0-2-20", "0-1-10,0-2-20,");
   };
   EXPECT_TRUE(of_mariadb("0-2-20"));
   EXPECT_TRUE(of_mariadb("0-1-8")) << "still at the primary before";
@@ -49,9 +49,9 @@ TEST(ReplicaGtids, WhetherTheyCameFromThePrimary) {
   EXPECT_FALSE(of_mariadb("0-2-21")) << "ahead";
   EXPECT_FALSE(of_mariadb("0-1-25")) << "it went on with the primary before";
 
-  EXPECT_TRUE(StemsFrom(Flavour::kMysql, "a-b:1-5,c-d:1", "a-b:1-9", ""));
-  EXPECT_FALSE(StemsFrom(Flavour::kMysql, "c-d:1-9", "a-b:1-9", ""));
-  EXPECT_FALSE(StemsFrom(Flavour::kMysql, "", "a-b:1-9", ""));
+  EXPECT_TRUE(IsReplicatedFrom(Flavour::kMysql, "a-b:1-5,c-d:1", "a-b:1-9", ""));
+  EXPECT_FALSE(IsReplicatedFrom(Flavour::kMysql, "c-d:1-9", "a-b:1-9", ""));
+  EXPECT_FALSE(IsReplicatedFrom(Flavour::kMysql, "", "a-b:1-9", ""));
 }
 
 }  // namespace

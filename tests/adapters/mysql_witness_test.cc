@@ -67,11 +67,11 @@ TEST_P(MysqlWitness, TellsWhatAPersonDidWhateverTheJournalSays) {
   for (const bool commit_by_hand : {true, false}) {
     Prepared branch = PrepareWitnessed();
     EXPECT_THAT(branch.evidence, HasSubstr(ServerEvidence() + " witness=row"));
-    const HandSql sql = HandSqlOf(branch.gid);
+    const ManualSql sql = ManualSqlOf(branch.gid);
     ByHand(commit_by_hand ? sql.commit : sql.rollback);
     auto finish = OpenFinish(*witnessed_);
     // Before the decision, or between the agent's WILL and its XA COMMIT.
-    for (const JournalWord journal : {JournalWord::kNothing, JournalWord::kWill}) {
+    for (const JournalState journal : {JournalState::kNothing, JournalState::kWill}) {
       // The session that prepared the branch may still be in the process list.
       const FinishAnswer answer = CommitSettled(*finish, branch, journal);
       EXPECT_EQ(answer.finish, commit_by_hand ? Finish::kDone : Finish::kHeuristicRollback)
@@ -96,7 +96,7 @@ void MysqlWitness::FinishWithLockedRow(std::chrono::steady_clock::duration* took
     const auto begun = std::chrono::steady_clock::now();
     // Waiting for the lock (50 s) would exceed finish_timeout (30 s) and lose the session.
     for (const FinishAnswer& answer :
-         {Commit(*finish, branch.gid, branch.evidence, JournalWord::kNothing),
+         {Commit(*finish, branch.gid, branch.evidence, JournalState::kNothing),
           Rollback(*finish, branch.gid, branch.evidence)}) {
       EXPECT_EQ(answer.finish, Finish::kTransient) << Describe(answer);
       EXPECT_THAT(answer.detail, HasSubstr("is locked"));
@@ -105,7 +105,8 @@ void MysqlWitness::FinishWithLockedRow(std::chrono::steady_clock::duration* took
     EXPECT_EQ(FoundOf(branch), Found::kUnknown);
     *took = std::max(*took, std::chrono::steady_clock::now() - begun);
     ASSERT_TRUE(holder.Run(commits ? "COMMIT" : "ROLLBACK"));
-    const FinishAnswer answer = Commit(*finish, branch.gid, branch.evidence, JournalWord::kNothing);
+    const FinishAnswer answer =
+        Commit(*finish, branch.gid, branch.evidence, JournalState::kNothing);
     EXPECT_EQ(answer.finish, commits ? Finish::kDone : Finish::kHeuristicRollback)
         << Describe(answer);
   }
@@ -124,7 +125,7 @@ TEST_P(MysqlWitness, PerfNothingWaitsForALockedRow) {
 
 TEST_P(MysqlWitness, AMissingRowProvesNothingWhereNoneWasWritten) {
   const Prepared before = PrepareAndClose(1);  // The option came later.
-  ByHand(HandSqlOf(before.gid).rollback);
+  ByHand(ManualSqlOf(before.gid).rollback);
   auto finish = OpenFinish(*witnessed_);
   EXPECT_EQ(CommitSettled(*finish, before).finish, Finish::kHazard);
   EXPECT_EQ(FoundOf(before), Found::kUnknown);
@@ -137,7 +138,7 @@ TEST_P(MysqlWitness, AMissingRowProvesNothingWhereNoneWasWritten) {
   EXPECT_EQ(RollbackSettled(*finish, before).finish, Finish::kHeuristicCommit);
   // And an agent without the option believes the evidence of one with it.
   const Prepared other = PrepareWitnessed(2);
-  ByHand(HandSqlOf(other.gid).rollback);
+  ByHand(ManualSqlOf(other.gid).rollback);
   EXPECT_EQ(CommitSettled(*OpenFinish(resource()), other).finish, Finish::kHeuristicRollback);
 }
 
@@ -145,7 +146,7 @@ TEST_P(MysqlWitness, AMissingRowProvesNothingWhereNoneWasWritten) {
 TEST_P(MysqlWitness, ARowThatIsThereCountsWhereverTheDataHasMoved) {
   Prepared moved{.gid = FreshGid(), .evidence = "id=elsewhere witness=row"};
   auto finish = OpenFinish(*witnessed_);
-  const FinishAnswer missing = Commit(*finish, moved.gid, moved.evidence, JournalWord::kNothing);
+  const FinishAnswer missing = Commit(*finish, moved.gid, moved.evidence, JournalState::kNothing);
   EXPECT_EQ(missing.finish, Finish::kTransient) << Describe(missing);
   EXPECT_THAT(missing.detail, HasSubstr("prepared on id=elsewhere"));
   EXPECT_EQ(FoundOf(moved), Found::kUnknown);
@@ -163,7 +164,7 @@ TEST_P(MysqlWitness, WorksWhereTheServerHasAutocommitOff) {
   auto finish = OpenFinish(*witnessed_);
   const Prepared gone = PrepareWitnessed(1), next = PrepareWitnessed(2);
   EXPECT_TRUE(server().Execute("SET GLOBAL autocommit = 1").ok());
-  ByHand(HandSqlOf(gone.gid).rollback);
+  ByHand(ManualSqlOf(gone.gid).rollback);
   EXPECT_EQ(CommitSettled(*finish, gone).finish, Finish::kHeuristicRollback);
   const FinishAnswer answer = CommitSettled(*finish, next);
   EXPECT_EQ(answer.finish, Finish::kDone) << "it has read a table before: " << Describe(answer);
@@ -219,7 +220,7 @@ TEST_P(MysqlWitness, RowsThatStayAreFoundBitByBit) {
   for (int round = 0; round < 2; ++round) {
     size_t found = 0, step = 0;
     do {
-      auto stayed = finish->Unforgotten();
+      auto stayed = finish->OldWitnesses();
       ASSERT_TRUE(stayed.ok()) << stayed.status().ToString();
       step = stayed->size();
       found += step;
@@ -227,7 +228,7 @@ TEST_P(MysqlWitness, RowsThatStayAreFoundBitByBit) {
     } while (step != 0);
     EXPECT_EQ(found, size_t{kRows}) << "neither others' nor a fresh one";
   }
-  auto without = OpenFinish(resource())->Unforgotten();
+  auto without = OpenFinish(resource())->OldWitnesses();
   EXPECT_TRUE(without.ok() && without->empty());
 }
 

@@ -62,9 +62,9 @@ class PooledSession {
   void Commit(const Gid& gid, const Evidence& evidence) {
     const FinishAnswer answer =
         session_->AttachedWhenPrepared()
-            ? session_->FinishPrepared(Decision::kCommit, evidence, JournalWord::kNothing)
+            ? session_->FinishPrepared(Decision::kCommit, evidence, JournalState::kNothing)
             : std::get<0>(resource_.OpenFinishSession())
-                  ->Commit(gid, evidence, JournalWord::kNothing);
+                  ->Commit(gid, evidence, JournalState::kNothing);
     EXPECT_EQ(answer.finish, Finish::kDone) << answer.detail;
   }
   std::string Failed(const WorkError& error) {

@@ -42,7 +42,7 @@ TEST_F(PostgresAhead, TheWholeBranchIsPreparedWithStart) {
   }
   const Evidence evidence = PrepareYes(*session);
   EXPECT_THAT(evidence, HasSubstr("xid="));
-  EXPECT_EQ(Finisher()->Commit(gid, evidence, JournalWord::kNothing).finish, Finish::kDone);
+  EXPECT_EQ(Finisher()->Commit(gid, evidence, JournalState::kNothing).finish, Finish::kDone);
   EXPECT_EQ(Scalar("SELECT v FROM t WHERE k = 1"), "15");
 }
 
@@ -52,7 +52,7 @@ TEST_F(PostgresAhead, ManyBranchesOnOneSession) {
   for (int64_t key = 1; key <= 10; ++key) {
     const Gid gid = NewGid();
     ASSERT_EQ(Run(*session, gid, {{.sql = kInsert.sql, .parameters = {key, key}}}), std::nullopt);
-    EXPECT_EQ(finisher->Commit(gid, PrepareYes(*session), JournalWord::kNothing).finish,
+    EXPECT_EQ(finisher->Commit(gid, PrepareYes(*session), JournalState::kNothing).finish,
               Finish::kDone);
   }
   EXPECT_EQ(Scalar("SELECT sum(v) FROM t"), "55");
@@ -98,7 +98,7 @@ TEST_F(PostgresAhead, WorkGoesOnBehindWhatWasAnnounced) {
   EXPECT_EQ(Execute(*session, "SELECT v FROM t WHERE k = 1").rows.size(), 1u);
   Execute(*session, "UPDATE t SET v = 11 WHERE k = 1");
   const Evidence evidence = PrepareYes(*session);
-  EXPECT_EQ(Finisher()->Commit(gid, evidence, JournalWord::kNothing).finish, Finish::kDone);
+  EXPECT_EQ(Finisher()->Commit(gid, evidence, JournalState::kNothing).finish, Finish::kDone);
   EXPECT_EQ(Scalar("SELECT v FROM t WHERE k = 1"), "11");
 }
 

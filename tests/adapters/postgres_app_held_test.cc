@@ -132,7 +132,7 @@ TEST_F(PostgresAppHeld, VotesYesForWhatIsListedAndNothingElse) {
   EXPECT_NE(wrong_database.detail.find("another"), std::string::npos) << wrong_database;
   EXPECT_EQ(votes->at(kPrepared + 3).error.cause, Cause::kMisuse);
   // The evidence is that of any vote.
-  EXPECT_EQ(Finisher()->Commit(asked[0].gid, votes->at(0).evidence, JournalWord::kNothing).finish,
+  EXPECT_EQ(Finisher()->Commit(asked[0].gid, votes->at(0).evidence, JournalState::kNothing).finish,
             Finish::kDone);
 }
 
@@ -145,7 +145,7 @@ TEST_F(PostgresAppHeld, EndsABranchUnderTheRoleThatOwnsIt) {
   PrepareAsOwner(committed, 1);
   PrepareAsOwner(rolled_back, 2);
   const Evidence evidence = VoteYes(*finish, committed);
-  FinishAnswer answer = finish->Commit(committed, evidence, JournalWord::kNothing);
+  FinishAnswer answer = finish->Commit(committed, evidence, JournalState::kNothing);
   EXPECT_EQ(answer.finish, Finish::kDone) << answer;
   // The session still is the owner's, and is asked for something else in between.
   answer = finish->Rollback(rolled_back, VoteYes(*finish, rolled_back));
@@ -155,7 +155,7 @@ TEST_F(PostgresAppHeld, EndsABranchUnderTheRoleThatOwnsIt) {
   const Evidence own_evidence = Prepared(own, 3, Modest());
   PrepareAsOwner(rolled_back, 4);
   EXPECT_EQ(finish->Rollback(rolled_back, "").finish, Finish::kDone);
-  answer = finish->Commit(own, own_evidence, JournalWord::kNothing);
+  answer = finish->Commit(own, own_evidence, JournalState::kNothing);
   EXPECT_EQ(answer.finish, Finish::kDone) << answer;
   EXPECT_TRUE(RowExists(1));
   EXPECT_FALSE(RowExists(2));
@@ -177,7 +177,7 @@ TEST_F(PostgresAppHeld, WithoutMembershipTheGrantIsNamed) {
   EXPECT_EQ(vote.vote, Vote::kNo);
   EXPECT_EQ(vote.error.cause, Cause::kPermission);
   ExpectHasGrant(vote.error.detail);
-  FinishAnswer answer = finish->Commit(gid, "", JournalWord::kNothing);
+  FinishAnswer answer = finish->Commit(gid, "", JournalState::kNothing);
   EXPECT_EQ(answer.finish, Finish::kRefused) << answer;
   EXPECT_TRUE(answer.no_effect);
   ExpectHasGrant(answer.detail);
@@ -186,7 +186,7 @@ TEST_F(PostgresAppHeld, WithoutMembershipTheGrantIsNamed) {
   // The same session does it once it may.
   Sql(std::string("GRANT ") + kQuotedOwner + " TO modest");
   EXPECT_TRUE(finish->CheckRole(kOwner).ok());
-  answer = finish->Commit(gid, VoteYes(*finish, gid), JournalWord::kNothing);
+  answer = finish->Commit(gid, VoteYes(*finish, gid), JournalState::kNothing);
   EXPECT_EQ(answer.finish, Finish::kDone) << answer;
 }
 
@@ -253,14 +253,14 @@ TEST_F(PostgresAppHeld, AbsenceIsTheApplicationsOwnDoing) {
   PrepareInsert(session, committed, 1);
   const Evidence evidence = VoteYes(*finish, committed, true);
   ASSERT_TRUE(session.Run(StatementsOf(committed).commit));
-  FinishAnswer answer = finish->Commit(committed, evidence, JournalWord::kNothing);
+  FinishAnswer answer = finish->Commit(committed, evidence, JournalState::kNothing);
   EXPECT_EQ(answer.finish, Finish::kDone) << answer;
 
   const Gid betrayed = NewGid();
   PrepareInsert(session, betrayed, 2);
   const Evidence broken = VoteYes(*finish, betrayed, true);
   ASSERT_TRUE(session.Run(StatementsOf(betrayed).rollback));
-  answer = finish->Commit(betrayed, broken, JournalWord::kNothing);
+  answer = finish->Commit(betrayed, broken, JournalState::kNothing);
   EXPECT_EQ(answer.finish, Finish::kHeuristicRollback) << "the server remembers better: " << answer;
 
   // Absent since the abort came first; its late PREPARE is found by the scan.

@@ -102,14 +102,14 @@ TEST_F(PostgresCapacity, EvidenceOfALaterEpochOfTransactionIds) {
   ASSERT_EQ(branches->size(), 1u);
   EXPECT_EQ(branches->front().evidence, evidence);
   ASSERT_TRUE(server->Execute("ROLLBACK PREPARED '" + ToString(gid) + "'").ok());
-  EXPECT_EQ(finisher->Commit(gid, evidence, JournalWord::kNothing).finish,
+  EXPECT_EQ(finisher->Commit(gid, evidence, JournalState::kNothing).finish,
             Finish::kHeuristicRollback);
   // The same number of an earlier epoch is another transaction, long forgotten.
-  EXPECT_EQ(
-      finisher
-          ->Commit(gid, EvidenceWithXid(evidence, xid - (uint64_t{1} << 32)), JournalWord::kNothing)
-          .finish,
-      Finish::kHazard);
+  EXPECT_EQ(finisher
+                ->Commit(gid, EvidenceWithXid(evidence, xid - (uint64_t{1} << 32)),
+                         JournalState::kNothing)
+                .finish,
+            Finish::kHazard);
 }
 
 }  // namespace

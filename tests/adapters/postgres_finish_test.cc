@@ -29,29 +29,30 @@ TEST_F(PostgresFinish, TheJournalSpeaksWhereTheServerIsSilent) {
   // Older than the server's memory of transactions.
   Evidence forgotten = EvidenceWithXid(evidence, 100);
   for (const Evidence& silent : {Evidence(), forgotten}) {
-    EXPECT_EQ(finisher->Commit(gid, silent, JournalWord::kNothing).finish, Finish::kHazard);
-    EXPECT_EQ(finisher->Commit(gid, silent, JournalWord::kWill).finish, Finish::kDone);
-    EXPECT_EQ(finisher->Commit(gid, silent, JournalWord::kDone).finish, Finish::kDone);
+    EXPECT_EQ(finisher->Commit(gid, silent, JournalState::kNothing).finish, Finish::kHazard);
+    EXPECT_EQ(finisher->Commit(gid, silent, JournalState::kWill).finish, Finish::kDone);
+    EXPECT_EQ(finisher->Commit(gid, silent, JournalState::kDone).finish, Finish::kDone);
   }
   // The server's word weighs more than the journal's.
-  EXPECT_EQ(finisher->Commit(gid, evidence, JournalWord::kWill).finish, Finish::kHeuristicRollback);
+  EXPECT_EQ(finisher->Commit(gid, evidence, JournalState::kWill).finish,
+            Finish::kHeuristicRollback);
 }
 
 TEST_F(PostgresFinish, RollbackOfAnAbsentBranch) {
   auto finisher = Finisher();
   Gid gid = NewGid();
   Evidence evidence = Prepared(gid, 1);
-  ASSERT_EQ(finisher->Commit(gid, evidence, JournalWord::kNothing).finish, Finish::kDone);
+  ASSERT_EQ(finisher->Commit(gid, evidence, JournalState::kNothing).finish, Finish::kDone);
   EXPECT_EQ(finisher->Rollback(NewGid(), "").finish, Finish::kDone) << "never prepared";
   EXPECT_EQ(finisher->Rollback(gid, EvidenceWithXid(evidence, 100)).finish, Finish::kHazard);
   EXPECT_EQ(finisher->Rollback(gid, "what is this").finish, Finish::kHazard);
-  EXPECT_EQ(finisher->Commit(gid, "what is this", JournalWord::kNothing).finish, Finish::kHazard);
+  EXPECT_EQ(finisher->Commit(gid, "what is this", JournalState::kNothing).finish, Finish::kHazard);
 }
 
 TEST_F(PostgresFinish, AServerThatNeverReachedTheTransactionDidNotCommitIt) {
   auto finisher = Finisher();
   Evidence evidence = EvidenceWithXid(Prepared(NewGid(), 1), 1'000'000'000);
-  EXPECT_EQ(finisher->Commit(NewGid(), evidence, JournalWord::kWill).finish,
+  EXPECT_EQ(finisher->Commit(NewGid(), evidence, JournalState::kWill).finish,
             Finish::kHeuristicRollback);
   EXPECT_EQ(finisher->Rollback(NewGid(), evidence).finish, Finish::kDone);
 }
@@ -60,20 +61,20 @@ TEST_F(PostgresFinish, CommittedOnAnotherTimelineIsNoProof) {
   auto finisher = Finisher();
   Gid gid = NewGid();
   Evidence evidence = Prepared(gid, 1);
-  ASSERT_EQ(finisher->Commit(gid, evidence, JournalWord::kNothing).finish, Finish::kDone);
+  ASSERT_EQ(finisher->Commit(gid, evidence, JournalState::kNothing).finish, Finish::kDone);
   size_t at = evidence.find(" tli=1");
   ASSERT_NE(at, std::string::npos);
   Evidence before = evidence.substr(0, at) + " tli=9";
-  EXPECT_EQ(finisher->Commit(gid, before, JournalWord::kNothing).finish, Finish::kHazard);
-  EXPECT_EQ(finisher->Commit(gid, before, JournalWord::kDone).finish, Finish::kHazard);
-  EXPECT_EQ(finisher->Commit(gid, before + " app=finishes", JournalWord::kNothing).finish,
+  EXPECT_EQ(finisher->Commit(gid, before, JournalState::kNothing).finish, Finish::kHazard);
+  EXPECT_EQ(finisher->Commit(gid, before, JournalState::kDone).finish, Finish::kHazard);
+  EXPECT_EQ(finisher->Commit(gid, before + " app=finishes", JournalState::kNothing).finish,
             Finish::kDone);
   // A synchronous standby took over, and none from that one.
   const Evidence replicated = evidence.substr(0, at) + " tli=00";
-  EXPECT_EQ(finisher->Commit(gid, replicated, JournalWord::kNothing).finish, Finish::kHazard);
-  EXPECT_EQ(finisher->Commit(gid, replicated, JournalWord::kDone).finish, Finish::kDone);
+  EXPECT_EQ(finisher->Commit(gid, replicated, JournalState::kNothing).finish, Finish::kHazard);
+  EXPECT_EQ(finisher->Commit(gid, replicated, JournalState::kDone).finish, Finish::kDone);
   const Evidence long_ago = evidence.substr(0, at) + " tli=09";
-  EXPECT_EQ(finisher->Commit(gid, long_ago, JournalWord::kDone).finish, Finish::kHazard);
+  EXPECT_EQ(finisher->Commit(gid, long_ago, JournalState::kDone).finish, Finish::kHazard);
   EXPECT_EQ(finisher->Rollback(gid, before).finish, Finish::kHazard);
 }
 
@@ -90,7 +91,7 @@ TEST_F(PostgresFinish, ManyAreListedInTheOrderInWhichTheServerFindsThemSoon) {
                      " WHERE gid = '" +
                      ToString(branch.gid) + "'"),
               "1");
-    ASSERT_EQ(finisher->Commit(branch.gid, branch.evidence, JournalWord::kNothing).finish,
+    ASSERT_EQ(finisher->Commit(branch.gid, branch.evidence, JournalState::kNothing).finish,
               Finish::kDone);
   }
 }
@@ -117,7 +118,7 @@ TEST_F(PostgresFinish, SeveralAtOnceAreAnsweredAsEachWouldBeAlone) {
   EXPECT_THAT(said, ElementsAre(Finish::kDone, Finish::kHeuristicRollback, Finish::kDone,
                                 Finish::kDone, Finish::kHazard));
   EXPECT_TRUE(finisher->Recover()->empty());
-  EXPECT_EQ(finisher->Commit(orders[0].gid, orders[0].evidence, JournalWord::kNothing).finish,
+  EXPECT_EQ(finisher->Commit(orders[0].gid, orders[0].evidence, JournalState::kNothing).finish,
             Finish::kDone)
       << "the session is as before";
 }
@@ -147,11 +148,11 @@ TEST_F(PostgresFinish, ABusyBranchIsAskedAgain) {
   // COMMIT PREPARED waits for a replica that does not exist, and holds the branch meanwhile.
   ASSERT_NO_FATAL_FAILURE(SetStandbyNames(Server(), "nobody"));
   FinishAnswer first;
-  std::thread holder([&] { first = Finisher()->Commit(gid, evidence, JournalWord::kNothing); });
+  std::thread holder([&] { first = Finisher()->Commit(gid, evidence, JournalState::kNothing); });
   EXPECT_TRUE(WaitUntil([] {
     return Scalar("SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'SyncRep'") == "1";
   }));
-  FinishAnswer commit = Finisher()->Commit(gid, evidence, JournalWord::kNothing);
+  FinishAnswer commit = Finisher()->Commit(gid, evidence, JournalState::kNothing);
   FinishAnswer rollback = Finisher()->Rollback(gid, evidence);
   Sql("ALTER SYSTEM RESET synchronous_standby_names");
   Sql("SELECT pg_reload_conf()");
@@ -160,14 +161,14 @@ TEST_F(PostgresFinish, ABusyBranchIsAskedAgain) {
   EXPECT_EQ(commit.code, "55000");
   EXPECT_EQ(rollback.finish, Finish::kTransient) << rollback;
   EXPECT_EQ(first.finish, Finish::kDone) << first;
-  EXPECT_EQ(Finisher()->Commit(gid, evidence, JournalWord::kNothing).finish, Finish::kDone);
+  EXPECT_EQ(Finisher()->Commit(gid, evidence, JournalState::kNothing).finish, Finish::kDone);
 }
 
 TEST_F(PostgresFinish, AnotherRoleIsRefusedAndTheBranchKept) {
   Gid gid = NewGid();
   Evidence evidence = Prepared(gid, 1);  // As the superuser.
   auto finisher = Finisher(As("app"));
-  FinishAnswer answer = finisher->Commit(gid, evidence, JournalWord::kNothing);
+  FinishAnswer answer = finisher->Commit(gid, evidence, JournalState::kNothing);
   EXPECT_EQ(answer.finish, Finish::kRefused) << answer;
   EXPECT_EQ(answer.code, "42501");
   EXPECT_EQ(finisher->Rollback(gid, evidence).finish, Finish::kRefused);
@@ -179,8 +180,8 @@ TEST_F(PostgresFinish, AnOrdinaryRoleFinishesItsOwnBranches) {
   Gid gid = NewGid();
   Evidence evidence = Prepared(gid, 1, As("app"));
   auto finisher = Finisher(As("app"));
-  EXPECT_EQ(finisher->Commit(gid, evidence, JournalWord::kNothing).finish, Finish::kDone);
-  EXPECT_EQ(finisher->Commit(gid, evidence, JournalWord::kNothing).finish, Finish::kDone)
+  EXPECT_EQ(finisher->Commit(gid, evidence, JournalState::kNothing).finish, Finish::kDone);
+  EXPECT_EQ(finisher->Commit(gid, evidence, JournalState::kNothing).finish, Finish::kDone)
       << "evidence needs no privilege";
   EXPECT_TRUE(RowExists(1));
 }
@@ -191,13 +192,13 @@ TEST_F(PostgresFinish, AnotherDatabaseIsRefusedAndSeesNothing) {
   ConnectOptions elsewhere = Options();
   elsewhere.database = "postgres";
   auto finisher = Finisher(elsewhere);
-  FinishAnswer answer = finisher->Commit(gid, evidence, JournalWord::kNothing);
+  FinishAnswer answer = finisher->Commit(gid, evidence, JournalState::kNothing);
   EXPECT_EQ(answer.finish, Finish::kRefused) << answer;
   EXPECT_EQ(answer.code, "0A000");
   EXPECT_THAT(RecoveredGids(*finisher), IsEmpty());
   // Once it is gone, the other database's session is no judge of it either.
   Sql("ROLLBACK PREPARED '" + ToString(gid) + "'");
-  answer = finisher->Commit(gid, evidence, JournalWord::kWill);
+  answer = finisher->Commit(gid, evidence, JournalState::kWill);
   EXPECT_EQ(answer.finish, Finish::kTransient) << answer;
   EXPECT_THAT(answer.detail, HasSubstr("prepared on sys="));
 }
@@ -252,7 +253,7 @@ TEST_F(PostgresForeign, BranchesAreNeitherReturnedNorTouched) {
   auto finisher = Finisher();
   EXPECT_THAT(RecoveredGids(*finisher), IsEmpty());
   for (const Gid& gid : {foreign.resource, foreign.cluster}) {
-    EXPECT_EQ(finisher->Commit(gid, "", JournalWord::kNothing).finish, Finish::kRefused);
+    EXPECT_EQ(finisher->Commit(gid, "", JournalState::kNothing).finish, Finish::kRefused);
     EXPECT_EQ(finisher->Rollback(gid, "").finish, Finish::kRefused);
   }
   ExpectUntouched(foreign);

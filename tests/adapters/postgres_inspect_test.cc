@@ -22,7 +22,7 @@ class PostgresInspect : public PostgresTest {
     return answer.ok() ? *std::move(answer) : std::vector<Inspection>(request.branches.size());
   }
   static Inspection InspectOne(const Gid& gid, const Evidence& evidence,
-                               JournalWord journal = JournalWord::kNothing) {
+                               JournalState journal = JournalState::kNothing) {
     return Inspect({.branches = {{gid, evidence, journal}}}).front();
   }
 };
@@ -82,10 +82,10 @@ TEST_F(PostgresInspect, TellsHowAnAbsentBranchEnded) {
   EXPECT_EQ(InspectOne(committed, never).found, Found::kRolledBack);
   const Evidence forgotten = EvidenceWithXid(of_committed, 100);
   EXPECT_EQ(InspectOne(committed, forgotten).found, Found::kUnknown);
-  EXPECT_EQ(InspectOne(committed, forgotten, JournalWord::kWill).found, Found::kCommitted);
+  EXPECT_EQ(InspectOne(committed, forgotten, JournalState::kWill).found, Found::kCommitted);
   EXPECT_EQ(InspectOne(committed, "").found, Found::kUnknown);
   const Evidence elsewhere = "xid=800 sys=1 db=1 tli=1";
-  const Inspection other = InspectOne(committed, elsewhere, JournalWord::kDone);
+  const Inspection other = InspectOne(committed, elsewhere, JournalState::kDone);
   EXPECT_EQ(other.found, Found::kUnknown) << "another server proves nothing";
   EXPECT_THAT(other.evidence, HasSubstr("prepared on sys=1 db=1"));
 }

@@ -50,7 +50,7 @@ TEST_F(PostgresLoss, BeforeEveryVerbOfFinishing) {
         continue;
       }
       FinishAnswer answer = std::string(verb) == "Commit"
-                                ? finisher->Commit(gid, evidence, JournalWord::kWill)
+                                ? finisher->Commit(gid, evidence, JournalState::kWill)
                                 : finisher->Rollback(gid, evidence);
       EXPECT_EQ(answer.finish, Finish::kTransient) << answer;
       EXPECT_TRUE(answer.session_lost);
@@ -67,13 +67,13 @@ TEST_F(PostgresLoss, OfTheServerAfterCommitIsSettledByEvidence) {
   Evidence one = Prepared(committed, 1);
   Evidence two = Prepared(rolled_back, 2);
   auto finisher = Finisher();
-  ASSERT_EQ(finisher->Commit(committed, one, JournalWord::kNothing).finish, Finish::kDone);
+  ASSERT_EQ(finisher->Commit(committed, one, JournalState::kNothing).finish, Finish::kDone);
   ASSERT_EQ(finisher->Rollback(rolled_back, two).finish, Finish::kDone);
   Server().Kill9();
   ASSERT_TRUE(Server().Start().ok());
   finisher = Finisher();
   EXPECT_THAT(RecoveredGids(*finisher), IsEmpty());
-  EXPECT_EQ(finisher->Commit(committed, one, JournalWord::kNothing).finish, Finish::kDone);
+  EXPECT_EQ(finisher->Commit(committed, one, JournalState::kNothing).finish, Finish::kDone);
   EXPECT_EQ(finisher->Rollback(rolled_back, two).finish, Finish::kDone);
   EXPECT_TRUE(RowExists(1));
   EXPECT_FALSE(RowExists(2));
@@ -92,13 +92,13 @@ TEST_F(PostgresLoss, AFinishingVerbThatHangsIsLost) {
       Scalar("SELECT pid FROM pg_stat_activity WHERE application_name LIKE 'assent finish%'"));
   ASSERT_TRUE(test_support::Freeze(backend));
   // The backend stays frozen until the call returns, so only the timeout can end it.
-  FinishAnswer answer = finisher->Commit(gid, evidence, JournalWord::kNothing);
+  FinishAnswer answer = finisher->Commit(gid, evidence, JournalState::kNothing);
   kill(backend, SIGCONT);
   EXPECT_EQ(answer.finish, Finish::kTransient) << answer;
   EXPECT_TRUE(answer.session_lost);
   // The verb may yet have been carried out; asking again tells.
   ASSERT_TRUE(test_support::WaitUntil([] { return SessionCount() == "0"; }));
-  EXPECT_EQ(Finisher()->Commit(gid, evidence, JournalWord::kWill).finish, Finish::kDone);
+  EXPECT_EQ(Finisher()->Commit(gid, evidence, JournalState::kWill).finish, Finish::kDone);
   EXPECT_TRUE(RowExists(1));
 }
 
@@ -154,13 +154,13 @@ TEST_F(PostgresStandbyGone, ACommitIsNotDoneUntilAStandbyHasIt) {
   auto finisher = Finisher(Impatient());
   SetStandby("nobody");
   for (int time = 0; time < 2; ++time) {
-    const FinishAnswer answer = finisher->Commit(gid, evidence, JournalWord::kWill);
+    const FinishAnswer answer = finisher->Commit(gid, evidence, JournalState::kWill);
     EXPECT_EQ(answer.finish, Finish::kTransient) << answer;
     EXPECT_THAT(answer.detail, testing::HasSubstr("standby"));
     if (answer.session_lost) finisher = Finisher(Impatient());
   }
   SetStandby("");
-  EXPECT_EQ(finisher->Commit(gid, evidence, JournalWord::kWill).finish, Finish::kDone);
+  EXPECT_EQ(finisher->Commit(gid, evidence, JournalState::kWill).finish, Finish::kDone);
   EXPECT_TRUE(RowExists(1));
   finisher.reset();
   EXPECT_TRUE(test_support::WaitUntil([] { return SessionCount() == "0"; }));

@@ -70,7 +70,7 @@ TEST_P(PostgresWithoutWal, BranchesWorkAndPositionsAreRefused) {
     EXPECT_EQ(finish->LookUp({{.gid = gid}}).value().at(0).evidence, evidence + " app=holds");
     EXPECT_EQ(finish->Recover().value().at(0).evidence, evidence);
     EXPECT_EQ(finish->FinishAll({{Decision::kCommit, gid, evidence}}).at(0).finish, Finish::kDone);
-    EXPECT_EQ(finish->Commit(gid, evidence, JournalWord::kNothing).finish, Finish::kDone);
+    EXPECT_EQ(finish->Commit(gid, evidence, JournalState::kNothing).finish, Finish::kDone);
     EXPECT_EQ(finish->Rollback(gid, evidence).finish, Finish::kHeuristicCommit);
   }
   EXPECT_EQ(Count("t"), "2");
@@ -81,8 +81,8 @@ TEST_P(PostgresWithoutWal, BranchesWorkAndPositionsAreRefused) {
   EXPECT_THAT(position.message(), HasSubstr("backup point"));
   const auto replica = MakePostgresReplica(Agent(), Agent());
   for (const auto& place : {replica->Written(), replica->Replayed()}) {
-    EXPECT_TRUE(std::get<Hindrance>(place).needs_person);
-    EXPECT_THAT(std::get<Hindrance>(place).found, HasSubstr("no WAL position"));
+    EXPECT_TRUE(std::get<ReplicaProblem>(place).needs_operator);
+    EXPECT_THAT(std::get<ReplicaProblem>(place).found, HasSubstr("no WAL position"));
   }
 }
 
@@ -97,20 +97,21 @@ TEST_F(PostgresManaged, ALostVoteWhoseXidIsReusedIsNeverDone) {
   const Gid lost = NewGid();
   const Evidence of_lost = Prepared(lost, 2, Agent());
   const auto finish = Finisher(AgentOn(*standby));
-  EXPECT_EQ(finish->Commit(lost, of_lost, JournalWord::kWill).finish, Finish::kHeuristicRollback);
+  EXPECT_EQ(finish->Commit(lost, of_lost, JournalState::kWill).finish, Finish::kHeuristicRollback);
 
   for (int key = 10; key < 20; ++key) {
     ASSERT_TRUE(standby->Execute("INSERT INTO t VALUES (" + std::to_string(key) + ", 0)").ok());
   }
   for (const char* holder : {"", " app=holds", " app=finishes"}) {
     const Evidence evidence = of_lost + holder;
-    EXPECT_EQ(finish->Commit(lost, evidence, JournalWord::kDone).finish, Finish::kHazard) << holder;
+    EXPECT_EQ(finish->Commit(lost, evidence, JournalState::kDone).finish, Finish::kHazard)
+        << holder;
     const auto inspected = MakePostgres(AgentOn(*standby))
-                               ->Inspect({.branches = {{lost, evidence, JournalWord::kDone}},
+                               ->Inspect({.branches = {{lost, evidence, JournalState::kDone}},
                                           .limit = test_support::kHangTimeout});
     EXPECT_EQ(inspected.value().at(0).found, branch::Found::kUnknown) << holder;
   }
-  EXPECT_EQ(finish->Commit(kept, of_kept, JournalWord::kNothing).finish, Finish::kDone);
+  EXPECT_EQ(finish->Commit(kept, of_kept, JournalState::kNothing).finish, Finish::kDone);
 }
 
 TEST_F(PostgresManaged, RemediesArePossibleOnTheService) {

@@ -56,7 +56,7 @@ TEST_F(PostgresPooler, WholeSessionsServe) {
   EXPECT_TRUE(report->findings.empty()) << report->findings[0].name;
   const Gid gid = NewGid();
   const Evidence evidence = Prepared(gid, 1, options);
-  EXPECT_EQ(Finisher(options)->Commit(gid, evidence, JournalWord::kNothing).finish, Finish::kDone);
+  EXPECT_EQ(Finisher(options)->Commit(gid, evidence, JournalState::kNothing).finish, Finish::kDone);
   EXPECT_TRUE(RowExists(1));
 }
 

@@ -126,7 +126,7 @@ TEST_F(PostgresPrepare, ALockWithoutAWriteIsKeptUntilTheDecision) {
     Execute(*session, c.sql);
     const Evidence evidence = PrepareYes(*session);
     EXPECT_FALSE(free(c.taken));
-    EXPECT_EQ(Finisher()->Commit(gid, evidence, JournalWord::kNothing).finish, Finish::kDone);
+    EXPECT_EQ(Finisher()->Commit(gid, evidence, JournalState::kNothing).finish, Finish::kDone);
     EXPECT_TRUE(free(c.taken));
   }
   Sql("DROP VIEW hidden CASCADE");
@@ -244,7 +244,7 @@ TEST_F(PostgresPrepare, WhatIsDeferredRunsAsTheRoleThatDidTheWork) {
   Start(*session, gid);
   Execute(*session, "SET ROLE app");
   Execute(*session, "INSERT INTO t VALUES (1,1)");
-  EXPECT_EQ(Finisher()->Commit(gid, PrepareYes(*session), JournalWord::kNothing).finish,
+  EXPECT_EQ(Finisher()->Commit(gid, PrepareYes(*session), JournalState::kNothing).finish,
             Finish::kDone);
   EXPECT_EQ(Scalar("SELECT who FROM heard"), "app");
   Sql("DROP TABLE heard");

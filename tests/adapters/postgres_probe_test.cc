@@ -281,7 +281,7 @@ TEST_F(PostgresProbe, SessionsWorkSideBySideOnThreads) {
         Start(*work, gid);
         Execute(*work, "INSERT INTO t VALUES ($1, 0)", {int64_t{1000 * thread + i}});
         Evidence evidence = PrepareYes(*work);
-        FinishAnswer answer = i % 2 == 0 ? finish->Commit(gid, evidence, JournalWord::kNothing)
+        FinishAnswer answer = i % 2 == 0 ? finish->Commit(gid, evidence, JournalState::kNothing)
                                          : finish->Rollback(gid, evidence);
         EXPECT_EQ(answer.finish, Finish::kDone) << answer;
       }

@@ -132,8 +132,8 @@ TEST_F(PostgresSession, ARoleGivenAtLoginIsThatOfEachBranchAndOwnsNone) {
                              std::to_string(100 + branch) + ", 0); PREPARE TRANSACTION '" +
                              ToString(of_app) + "'")
                     .ok());
-    EXPECT_EQ(finisher->Commit(of_app, "", JournalWord::kNothing).finish, Finish::kDone);
-    EXPECT_EQ(finisher->Commit(gid, evidence, JournalWord::kNothing).finish, Finish::kDone);
+    EXPECT_EQ(finisher->Commit(of_app, "", JournalState::kNothing).finish, Finish::kDone);
+    EXPECT_EQ(finisher->Commit(gid, evidence, JournalState::kNothing).finish, Finish::kDone);
     EXPECT_TRUE(RowExists(branch));
   }
   session.reset();

@@ -77,11 +77,11 @@ TEST_F(PostgresStandby, AskedInsteadOfThePrimaryConcludesNothing) {
       << "which is why the identity alone proves nothing";
 
   // On the standby the branch is absent; with the journal's WILL absence would mean done.
-  FinishAnswer answer = Finisher(Standby())->Commit(gid, evidence, JournalWord::kWill);
+  FinishAnswer answer = Finisher(Standby())->Commit(gid, evidence, JournalState::kWill);
   EXPECT_EQ(answer.finish, Finish::kTransient) << answer;
   EXPECT_TRUE(answer.session_lost) << "the name may lead to the primary next time";
   EXPECT_TRUE(answer.no_effect) << "so a later absence on the primary is not our doing";
-  EXPECT_EQ(Finisher(Standby())->Commit(gid, "", JournalWord::kWill).finish, Finish::kTransient);
+  EXPECT_EQ(Finisher(Standby())->Commit(gid, "", JournalState::kWill).finish, Finish::kTransient);
   EXPECT_EQ(Finisher(Standby())->Rollback(gid, "").finish, Finish::kTransient);
   auto branches = Finisher(Standby())->Recover();
   ASSERT_FALSE(branches.ok()) << "an empty list would say that nothing is in doubt";
@@ -99,7 +99,7 @@ TEST_F(PostgresStandby, AskedInsteadOfThePrimaryConcludesNothing) {
   }
   EXPECT_TRUE(fatal);
 
-  EXPECT_EQ(Finisher(Primary())->Commit(gid, evidence, JournalWord::kWill).finish, Finish::kDone);
+  EXPECT_EQ(Finisher(Primary())->Commit(gid, evidence, JournalState::kWill).finish, Finish::kDone);
 }
 
 TEST_F(PostgresStandby, PromotedWithoutTheEndOfTheLog) {
@@ -107,13 +107,13 @@ TEST_F(PostgresStandby, PromotedWithoutTheEndOfTheLog) {
   Gid lost = NewGid();
   Gid finished = NewGid();
   Evidence of_finished = Prepared(finished, 1, Primary());
-  ASSERT_EQ(Finisher(Primary())->Commit(finished, of_finished, JournalWord::kNothing).finish,
+  ASSERT_EQ(Finisher(Primary())->Commit(finished, of_finished, JournalState::kNothing).finish,
             Finish::kDone);
   Evidence of_replicated = Prepared(replicated, 2, Primary());
   CatchUp();
   ASSERT_TRUE(standby_->Stop().ok());
   // From here on the standby misses: a commit, and a branch from start to vote.
-  ASSERT_EQ(Finisher(Primary())->Commit(replicated, of_replicated, JournalWord::kNothing).finish,
+  ASSERT_EQ(Finisher(Primary())->Commit(replicated, of_replicated, JournalState::kNothing).finish,
             Finish::kDone);
   Evidence of_lost = Prepared(lost, 3, Primary());
   primary_->Kill9();
@@ -126,18 +126,18 @@ TEST_F(PostgresStandby, PromotedWithoutTheEndOfTheLog) {
   ASSERT_TRUE(branches.ok()) << branches.status().ToString();
   ASSERT_EQ(branches->size(), 1u);
   EXPECT_EQ(branches->front().gid, replicated);
-  EXPECT_EQ(finisher->Commit(replicated, of_replicated, JournalWord::kDone).finish, Finish::kDone);
+  EXPECT_EQ(finisher->Commit(replicated, of_replicated, JournalState::kDone).finish, Finish::kDone);
   EXPECT_EQ(standby_->Query("SELECT count(*) FROM t WHERE k IN (1,2)")->at(0).at(0), "2");
 
   // The branch that was missed: nothing of it is here, which is said and not glossed over.
-  FinishAnswer answer = finisher->Commit(lost, of_lost, JournalWord::kWill);
+  FinishAnswer answer = finisher->Commit(lost, of_lost, JournalState::kWill);
   EXPECT_EQ(answer.finish, Finish::kHeuristicRollback) << answer;
 
   // Later its xid belongs to another transaction, which commits: still no proof.
   for (int i = 0; i < 10; ++i) {
     ASSERT_TRUE(standby_->Execute("INSERT INTO t VALUES (" + std::to_string(100 + i) + ",0)").ok());
   }
-  for (JournalWord word : {JournalWord::kNothing, JournalWord::kWill, JournalWord::kDone}) {
+  for (JournalState word : {JournalState::kNothing, JournalState::kWill, JournalState::kDone}) {
     answer = finisher->Commit(lost, of_lost, word);
     EXPECT_EQ(answer.finish, Finish::kHazard) << answer;
     auto seen = MakePostgres(Standby())->Inspect(
@@ -150,7 +150,7 @@ TEST_F(PostgresStandby, PromotedWithoutTheEndOfTheLog) {
   Gid fresh = NewGid();
   Evidence of_fresh = Prepared(fresh, 4, Standby());
   for (int time = 0; time < 2; ++time) {
-    EXPECT_EQ(finisher->Commit(fresh, of_fresh, JournalWord::kNothing).finish, Finish::kDone);
+    EXPECT_EQ(finisher->Commit(fresh, of_fresh, JournalState::kNothing).finish, Finish::kDone);
   }
   EndPair();
 }
@@ -160,12 +160,12 @@ TEST_F(PostgresStandby, ASynchronousOneHasWhatTheJournalSays) {
   SetSynchronous("*");
   const Gid gid = NewGid();
   const Evidence evidence = Prepared(gid, 61, Primary());
-  ASSERT_EQ(Finisher(Primary())->Commit(gid, evidence, JournalWord::kNothing).finish,
+  ASSERT_EQ(Finisher(Primary())->Commit(gid, evidence, JournalState::kNothing).finish,
             Finish::kDone);
   primary_->Kill9();
   ASSERT_TRUE(standby_->Promote().ok());
 
-  FinishAnswer answer = Finisher(Standby())->Commit(gid, evidence, JournalWord::kWill);
+  FinishAnswer answer = Finisher(Standby())->Commit(gid, evidence, JournalState::kWill);
   EXPECT_EQ(answer.finish, Finish::kDone) << answer;
   EXPECT_THAT(answer.detail, testing::HasSubstr("timeline is 2")) << "which is what was to be told";
   EXPECT_EQ(standby_->Query("SELECT count(*) FROM t WHERE k = 61")->at(0).at(0), "1");
@@ -180,7 +180,7 @@ TEST_F(PostgresStandby, WhoSawTheVotesKnowsWhichOfThemAFailoverHasLost) {
     Start(*work, gid);
     Execute(*work, "INSERT INTO t VALUES ($1, 0)", {int64_t{key}});
     const Evidence evidence = PrepareYes(*work);
-    EXPECT_EQ(finisher()->Commit(gid, evidence, JournalWord::kNothing).finish, Finish::kDone);
+    EXPECT_EQ(finisher()->Commit(gid, evidence, JournalState::kNothing).finish, Finish::kDone);
     return evidence;
   };
   const Gid received = NewGid();
@@ -197,7 +197,7 @@ TEST_F(PostgresStandby, WhoSawTheVotesKnowsWhichOfThemAFailoverHasLost) {
   LeadTo(Standby());
   UseUpXids();
 
-  for (const JournalWord word : {JournalWord::kNothing, JournalWord::kWill}) {
+  for (const JournalState word : {JournalState::kNothing, JournalState::kWill}) {
     FinishAnswer answer = finisher()->Commit(received, of_received, word);
     EXPECT_EQ(answer.finish, Finish::kDone) << answer;
     answer = finisher()->Commit(lost, of_lost, word);
@@ -213,12 +213,12 @@ TEST_F(PostgresStandby, WhoSawTheVotesKnowsWhichOfThemAFailoverHasLost) {
   EXPECT_EQ(seen->at(1).found, branch::Found::kRolledBack) << seen->at(1).evidence;
   // A restart of the new primary forgets how far it had read, and the agent remembers.
   ASSERT_TRUE(standby_->Restart().ok());
-  for (const JournalWord word : {JournalWord::kNothing, JournalWord::kWill}) {
+  for (const JournalState word : {JournalState::kNothing, JournalState::kWill}) {
     EXPECT_EQ(finisher()->Commit(received, of_received, word).finish, Finish::kDone);
     EXPECT_EQ(finisher()->Commit(lost, of_lost, word).finish, Finish::kHeuristicRollback);
   }
   EXPECT_EQ(FinisherOf(*MakePostgres(LeadTo(Standby())))
-                ->Commit(lost, of_lost, JournalWord::kWill)
+                ->Commit(lost, of_lost, JournalState::kWill)
                 .finish,
             Finish::kHazard)
       << "one that has come since then knows nothing";
@@ -231,7 +231,7 @@ TEST_F(PostgresStandby, WhatAnAgentFoundPreparedOnTheNewPrimaryIsItsOwnToCommit)
   const Evidence of_listed = Prepared(listed, 81, Primary());
   const Gid voted_elsewhere = NewGid();
   const Evidence of_voted = Prepared(voted_elsewhere, 83, Primary()) + " app=holds";
-  const FinishOrder commit{Decision::kCommit, voted_elsewhere, of_voted, JournalWord::kNothing};
+  const FinishOrder commit{Decision::kCommit, voted_elsewhere, of_voted, JournalState::kNothing};
   EXPECT_EQ(FinisherOf(*resource)->FinishAll({commit}).front().finish, Finish::kDone);
   const Gid ended_by_app = NewGid();
   const Evidence of_app = Prepared(ended_by_app, 82, Primary()) + " app=finishes";
@@ -247,13 +247,13 @@ TEST_F(PostgresStandby, WhatAnAgentFoundPreparedOnTheNewPrimaryIsItsOwnToCommit)
   // The agent's own verb, whose answer is lost.
   ASSERT_TRUE(standby_->Execute("COMMIT PREPARED '" + ToString(listed) + "'").ok());
   UseUpXids();
-  FinishAnswer answer = FinisherOf(*resource)->Commit(listed, of_listed, JournalWord::kWill);
+  FinishAnswer answer = FinisherOf(*resource)->Commit(listed, of_listed, JournalState::kWill);
   EXPECT_EQ(answer.finish, Finish::kDone) << answer;
   // As if its answer had been lost with the server.
-  answer = FinisherOf(*resource)->Commit(voted_elsewhere, of_voted, JournalWord::kWill);
+  answer = FinisherOf(*resource)->Commit(voted_elsewhere, of_voted, JournalState::kWill);
   EXPECT_EQ(answer.finish, Finish::kDone) << answer;
   // Nobody has noted where the votes of applications stand that commit by themselves.
-  answer = FinisherOf(*resource)->Commit(ended_by_app, of_app, JournalWord::kNothing);
+  answer = FinisherOf(*resource)->Commit(ended_by_app, of_app, JournalState::kNothing);
   EXPECT_EQ(answer.finish, Finish::kDone) << answer;
   EndPair();
 }

@@ -201,10 +201,10 @@ TEST(PostgresVotePositions, WhatEverySuccessorHasReadIsThere) {
   const ServerFacts second{.timeline = 2, .took_over_at = 110};
   const ServerFacts third{.timeline = 3, .took_over_at = 500};
   EXPECT_EQ(positions.Has(first, gid, early), Reached::kUnknown) << "the same timeline tells more";
-  positions.Saw(third);
+  positions.NotePromotion(third);
   EXPECT_EQ(positions.Has(third, gid, early), Reached::kUnknown) << "the second was not seen";
-  positions.Saw(second);
-  positions.Saw({.timeline = 2});  // Restarted.
+  positions.NotePromotion(second);
+  positions.NotePromotion({.timeline = 2});  // Restarted.
   EXPECT_EQ(positions.Has(second, gid, early), Reached::kYes);
   EXPECT_EQ(positions.Has(second, gid, late), Reached::kNo);
   EXPECT_EQ(positions.Has(third, gid, early), Reached::kYes);

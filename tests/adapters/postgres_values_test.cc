@@ -60,7 +60,7 @@ class PostgresColumns : public PostgresTest {
     ExpectSame(asked.rows, plain.rows, "with parameters");
     ExpectSame(streamed.rows, plain.rows, "streamed");
     const Evidence evidence = PrepareYes(*session);
-    EXPECT_EQ(Finisher()->Commit(gid, evidence, JournalWord::kNothing).finish, Finish::kDone);
+    EXPECT_EQ(Finisher()->Commit(gid, evidence, JournalState::kNothing).finish, Finish::kDone);
   }
 
   void ExpectSame(const std::vector<std::vector<Value>>& are,

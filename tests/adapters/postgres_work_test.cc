@@ -94,7 +94,7 @@ TEST_F(PostgresWork, VerbsInTheWrongStateAreMisuse) {
   EXPECT_EQ(session->Start(NewGid("other"), {})->cause, Cause::kMisuse) << "another's gid";
   EXPECT_EQ(session->Start(NewGid(), {.lock_timeout = milliseconds(0)})->cause, Cause::kMisuse);
   EXPECT_FALSE(session->AttachedWhenPrepared());
-  EXPECT_EQ(session->FinishPrepared(Decision::kCommit, "", JournalWord::kNothing).finish,
+  EXPECT_EQ(session->FinishPrepared(Decision::kCommit, "", JournalState::kNothing).finish,
             Finish::kRefused);
 }
 

@@ -18,8 +18,8 @@ Gid RuleGid(uint64_t seq = 1) {
 }
 
 Branch CommittingBranch() {
-  Branch made = Branch::Adopted("evidence", JournalWord::kNothing);
-  made.Step(CommitTold{.evidence = "evidence"});
+  Branch made = Branch::Adopted("evidence", JournalState::kNothing);
+  made.Step(CommitReceived{.evidence = "evidence"});
   return made;
 }
 
@@ -102,8 +102,8 @@ TEST(BranchRulesTest, WillAloneDoesNotProveACommit) {
   EXPECT_FALSE(IsCommitProven({.inferred = true}, false));
   EXPECT_FALSE(IsCommitProven({.inferred = true, .by_journal = true}, true));
   const SendFinished done{.state = BranchState::kCommitted};
-  EXPECT_EQ(FinishReport(RuleGid(), done, {.word = JournalWord::kDone}).detail, "");
-  EXPECT_EQ(FinishReport(RuleGid(), done, {.word = JournalWord::kWill}).detail,
+  EXPECT_EQ(FinishReport(RuleGid(), done, {.word = JournalState::kDone}).detail, "");
+  EXPECT_EQ(FinishReport(RuleGid(), done, {.word = JournalState::kWill}).detail,
             link::kCommitUnconfirmed);
 }
 
@@ -130,11 +130,11 @@ TEST(BranchRulesTest, ABranchWithADecisionMayNotRefuseItsVote) {
 TEST(BranchRulesTest, RepeatsOnlyCommitsThatNoBranchOrVoterWillReport) {
   link::AgentInput out;
   const Branch committing = CommittingBranch();
-  RepeatCommit(RuleGid(), JournalWord::kDone, &committing, false, &out);
-  RepeatCommit(RuleGid(), JournalWord::kWill, nullptr, /*is_voter=*/true, &out);
+  RepeatCommit(RuleGid(), JournalState::kDone, &committing, false, &out);
+  RepeatCommit(RuleGid(), JournalState::kWill, nullptr, /*is_voter=*/true, &out);
   EXPECT_TRUE(out.empty());
-  RepeatCommit(RuleGid(), JournalWord::kDone, nullptr, false, &out);
-  RepeatCommit(RuleGid(), JournalWord::kWill, nullptr, false, &out);
+  RepeatCommit(RuleGid(), JournalState::kDone, nullptr, false, &out);
+  RepeatCommit(RuleGid(), JournalState::kWill, nullptr, false, &out);
   ASSERT_EQ(out.finished.size(), 2u);
   EXPECT_EQ(out.finished[0].state, BranchState::kCommitted);
   EXPECT_EQ(out.finished[1].state, BranchState::kCommitting);
@@ -148,7 +148,7 @@ TEST(BranchRulesTest, AnOutcomeCountsOnlyFromAVoterThatWrote) {
     if (reader) voter.Read();
     voter.Take(quorum::Told{quorum::Value::kCommit});
     link::AgentInput out;
-    RepeatVote(RuleGid(), voter, nullptr, JournalWord::kDone, &out);
+    RepeatVote(RuleGid(), voter, nullptr, JournalState::kDone, &out);
     EXPECT_EQ(out.inquiries.size(), reader ? 1u : 0u);
     EXPECT_EQ(out.finished.size(), reader ? 0u : 1u);
     EXPECT_EQ(FactOfVoter(RuleGid(), voter).kind, reader ? Kind::kExists : Kind::kCommitOrdered);
@@ -157,8 +157,8 @@ TEST(BranchRulesTest, AnOutcomeCountsOnlyFromAVoterThatWrote) {
 
 TEST(BranchRulesTest, TheScanTreatsUnclaimedBranchesAsUnknown) {
   EXPECT_EQ(KnownOf(Branch::HeldBy({}), {}).knowledge, Knowledge::kNothing);
-  EXPECT_EQ(KnownOf(JournalWord::kWill).knowledge, Knowledge::kNothing);
-  EXPECT_EQ(KnownOf(JournalWord::kDone).knowledge, Knowledge::kOver);
+  EXPECT_EQ(KnownOf(JournalState::kWill).knowledge, Knowledge::kNothing);
+  EXPECT_EQ(KnownOf(JournalState::kDone).knowledge, Knowledge::kOver);
   EXPECT_EQ(KnownOf(Branch(), {}).knowledge, Knowledge::kAtWork);
   EXPECT_EQ(KnownOf(CommittingBranch(), {}).knowledge, Knowledge::kFinishing);
 }

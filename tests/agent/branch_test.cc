@@ -60,13 +60,13 @@ std::string_view StateName(BranchState state) {
   }
 }
 
-std::string_view WordName(JournalWord word) {
+std::string_view WordName(JournalState word) {
   switch (word) {
-    case JournalWord::kNothing:
+    case JournalState::kNothing:
       return "nothing";
-    case JournalWord::kWill:
+    case JournalState::kWill:
       return "will";
-    case JournalWord::kDone:
+    case JournalState::kDone:
       return "done";
   }
   return "";
@@ -96,9 +96,9 @@ struct Writer {
   std::string operator()(const SendLost& a) const {
     return "report lost cause=" + std::string(CauseName(a.refusal.cause));
   }
-  std::string operator()(const WriteWill&) const { return "journal WILL"; }
+  std::string operator()(const WriteCommitIntent&) const { return "journal WILL"; }
   std::string operator()(const WriteDone&) const { return "journal DONE"; }
-  std::string operator()(const EraseWill&) const { return "journal erase WILL"; }
+  std::string operator()(const EraseCommitIntent&) const { return "journal erase WILL"; }
   std::string operator()(const FinishOnSession& a) const {
     return Verb(a.decision) + " on the session evidence=" + a.evidence +
            " word=" + std::string(WordName(a.word));
@@ -154,10 +154,10 @@ BranchEvent EventOf(const Command& c) {
   if (c.verb == "deadline") return DeadlinePassed{};
   if (c.verb == "later-epoch") return LaterEpochAnnounced{};
   if (c.verb == "told-commit") {
-    return CommitTold{.evidence = c.Option("evidence"), .listed = c.Option("listed")};
+    return CommitReceived{.evidence = c.Option("evidence"), .listed = c.Option("listed")};
   }
   if (c.verb == "told-abort") {
-    return AbortTold{
+    return AbortReceived{
         .evidence = c.Option("evidence"), .listed = c.Option("listed"), .grace = Flag(c, "grace")};
   }
   if (c.verb == "overruled") {
@@ -173,7 +173,7 @@ BranchEvent EventOf(const Command& c) {
   if (c.verb == "reached") return DatabaseReached{};
   if (c.verb == "vanished") return Vanished{};
   if (c.verb == "still-listed") return StillListed{};
-  if (c.verb == "leader-comes") return LeaderCame{};
+  if (c.verb == "leader-comes") return LeaderConnected{};
   if (c.verb == "vote-asked") return VoteAsked{};
   if (c.verb == "looked") {
     const bool prepared = c.Word(0) == "prepared";
@@ -181,20 +181,20 @@ BranchEvent EventOf(const Command& c) {
         .prepared = prepared, .evidence = c.Option("evidence"), .refusal = RefusalOf(c)};
   }
   if (c.verb == "look-failed") {
-    LookFailed failed;
+    LookupFailed failed;
     if (RefusalOf(c).cause != Cause::kNone) failed.refusal = RefusalOf(c);
     return failed;
   }
   if (c.verb == "grace-passed") return GracePassed{};
   if (c.verb == "still-undecided") return StillUndecided{};
   ADD_FAILURE() << "no event " << c.verb;
-  return LeaderCame{};
+  return LeaderConnected{};
 }
 
 std::string ClaimOf(const Branch& branch, bool will) {
   Claims claims;
   if (branch.rolled_back_here()) claims.RolledBack({});
-  const auto state = claims.Of({}, &branch, will ? JournalWord::kWill : JournalWord::kNothing);
+  const auto state = claims.Of({}, &branch, will ? JournalState::kWill : JournalState::kNothing);
   if (!state) return "no answer";
   return "claim " + std::string(*state == BranchState::kHazard ? "nothing" : StateName(*state));
 }
@@ -209,7 +209,7 @@ void RunFile(const std::filesystem::path& file) {
     if (c.verb == "app-held") {
       branch =
           Branch::HeldBy({.finishes = Flag(c, "app-finishes")},
-                         c.Option("word") == "will" ? JournalWord::kWill : JournalWord::kNothing);
+                         c.Option("word") == "will" ? JournalState::kWill : JournalState::kNothing);
       return {"OPEN"};
     }
     if (c.verb == "absent") return {ClaimOf(branch, c.Option("word") == "will")};
@@ -220,7 +220,7 @@ void RunFile(const std::filesystem::path& file) {
     if (c.verb == "adopted") {
       branch =
           Branch::Adopted(c.Option("evidence"),
-                          c.Option("word") == "will" ? JournalWord::kWill : JournalWord::kNothing,
+                          c.Option("word") == "will" ? JournalState::kWill : JournalState::kNothing,
                           c.Option("listed"));
       return {"PREPARED"};
     }
@@ -249,24 +249,24 @@ TEST(Claims, ARollbackIsClaimedUntilItIsTheOldestOrListedAgain) {
   Claims claims;
   const auto gid = [](uint64_t seq) { return Gid{.gtrid = {.seq = seq}}; };
   for (uint64_t seq = 0; seq <= Claims::kRollbacksMax; ++seq) claims.RolledBack(gid(seq));
-  EXPECT_EQ(claims.Of(gid(0), nullptr, JournalWord::kNothing), BranchState::kHazard);
-  EXPECT_EQ(claims.Of(gid(1), nullptr, JournalWord::kNothing), BranchState::kRolledBack);
+  EXPECT_EQ(claims.Of(gid(0), nullptr, JournalState::kNothing), BranchState::kHazard);
+  EXPECT_EQ(claims.Of(gid(1), nullptr, JournalState::kNothing), BranchState::kRolledBack);
   claims.ListedAgain(gid(1));
-  EXPECT_EQ(claims.Of(gid(1), nullptr, JournalWord::kNothing), BranchState::kHazard);
+  EXPECT_EQ(claims.Of(gid(1), nullptr, JournalState::kNothing), BranchState::kHazard);
 }
 
 TEST(Claims, WillAloneIsNoConfirmedCommit) {
-  EXPECT_EQ(Claims().Of({}, nullptr, JournalWord::kWill), BranchState::kCommitting);
-  Branch adopted = Branch::Adopted("e", JournalWord::kWill, "");
-  (void)adopted.Step(CommitTold{.evidence = "e"});
+  EXPECT_EQ(Claims().Of({}, nullptr, JournalState::kWill), BranchState::kCommitting);
+  Branch adopted = Branch::Adopted("e", JournalState::kWill, "");
+  (void)adopted.Step(CommitReceived{.evidence = "e"});
   const auto actions =
       adopted.Step(FinishAnswered{.finish = branch::Finish::kDone, .no_effect = true});
   EXPECT_TRUE(std::get<WriteDone>(actions.front()).inferred);
 }
 
 TEST(Claims, AnAnswerThatRestsOnTheJournalIsMarked) {
-  Branch adopted = Branch::Adopted("e", JournalWord::kWill, "");
-  (void)adopted.Step(CommitTold{.evidence = "e"});
+  Branch adopted = Branch::Adopted("e", JournalState::kWill, "");
+  (void)adopted.Step(CommitReceived{.evidence = "e"});
   const auto actions =
       adopted.Step(FinishAnswered{.finish = branch::Finish::kDone,
                                   .detail = std::string(branch::kCommittedByJournal),
@@ -293,16 +293,16 @@ TEST(Claims, EndDoesNotExplainABranchThatVanishedAndReturned) {
 }
 
 TEST(Claims, AnAgentWithAnotherOutcomeDoesNotAnswer) {
-  Branch adopted = Branch::Adopted("e", JournalWord::kNothing, "");
-  (void)adopted.Step(CommitTold{.evidence = "e"});
+  Branch adopted = Branch::Adopted("e", JournalState::kNothing, "");
+  (void)adopted.Step(CommitReceived{.evidence = "e"});
   (void)adopted.Step(FinishAnswered{.finish = branch::Finish::kHeuristicRollback});
-  EXPECT_FALSE(Claims().Of({}, &adopted, JournalWord::kNothing).has_value());
+  EXPECT_FALSE(Claims().Of({}, &adopted, JournalState::kNothing).has_value());
 }
 
 TEST(Claims, ABranchKnownOnlyFromAListingIsNotLeftToEnd) {
   for (const std::string evidence : {"", "e"}) {
-    Branch adopted = Branch::Adopted(evidence, JournalWord::kNothing, "listed");
-    (void)adopted.Step(CommitTold{.evidence = evidence});
+    Branch adopted = Branch::Adopted(evidence, JournalState::kNothing, "listed");
+    (void)adopted.Step(CommitReceived{.evidence = evidence});
     const auto actions =
         adopted.Step(FinishAnswered{.finish = branch::Finish::kHazard,
                                     .detail = std::string(branch::kUnexplainedAbsence),
@@ -345,13 +345,13 @@ TEST(Branch, NoOrderOfEventsBreaksTheRules) {
       PrepareAnswered{.vote = Vote::kNo, .session_lost = true},
       SessionRolledBack{},
       DeadlinePassed{},
-      CommitTold{.evidence = "e"},
-      AbortTold{},
+      CommitReceived{.evidence = "e"},
+      AbortReceived{},
       FinishAnswered{.finish = branch::Finish::kDone},
       FinishAnswered{
           .finish = branch::Finish::kTransient, .on_session = true, .session_lost = true},
       Vanished{},
-      LeaderCame{}};
+      LeaderConnected{}};
   const size_t tried =
       EveryOrder(events, kEvents, [](const std::vector<const BranchEvent*>& sequence) {
         Branch branch;
@@ -362,8 +362,8 @@ TEST(Branch, NoOrderOfEventsBreaksTheRules) {
         bool told_commit = false;
         bool told_abort = false;
         for (const BranchEvent* event : sequence) {
-          told_commit = told_commit || std::holds_alternative<CommitTold>(*event);
-          told_abort = told_abort || std::holds_alternative<AbortTold>(*event);
+          told_commit = told_commit || std::holds_alternative<CommitReceived>(*event);
+          told_abort = told_abort || std::holds_alternative<AbortReceived>(*event);
           if (auto* began = std::get_if<WorkBegan>(event)) {
             if (branch.working()) continue;  // The driver lets one call work at a time.
             if (branch.phase() == Branch::Phase::kOpen) waits = began->prepares;
@@ -423,17 +423,17 @@ std::string WhatAnyOrderBreaks() {
       PrepareAsked{},
       LookedUp{.prepared = true, .evidence = "e", .refusal = {}},
       LookedUp{.refusal = {.cause = Cause::kNotPrepared}},
-      LookFailed{},
+      LookupFailed{},
       DeadlinePassed{},
-      CommitTold{.evidence = "e"},
-      AbortTold{},
-      AbortTold{.grace = true},
+      CommitReceived{.evidence = "e"},
+      AbortReceived{},
+      AbortReceived{.grace = true},
       GracePassed{},
       FinishAnswered{.finish = branch::Finish::kDone},
       FinishAnswered{.finish = branch::Finish::kTransient},
       Vanished{},
       StillUndecided{},
-      LeaderCame{}};
+      LeaderConnected{}};
   std::string broken;
   EveryOrder(events, kEvents, [&](const std::vector<const BranchEvent*>& sequence) {
     Branch branch = Branch::HeldBy({.finishes = true});
@@ -448,15 +448,15 @@ std::string WhatAnyOrderBreaks() {
       if (!holds && broken.empty()) broken = what;
     };
     for (const BranchEvent* event : sequence) {
-      told_commit = told_commit || std::holds_alternative<CommitTold>(*event);
-      told_abort = told_abort || std::holds_alternative<AbortTold>(*event);
+      told_commit = told_commit || std::holds_alternative<CommitReceived>(*event);
+      told_abort = told_abort || std::holds_alternative<AbortReceived>(*event);
       waits = waits || std::holds_alternative<VoteAsked>(*event);
       if (auto* looked = std::get_if<LookedUp>(event)) {
         if (!looking) continue;  // The driver answers only what it was told to look up.
         seen = seen || looked->prepared;
         looking = false;
       }
-      if (std::holds_alternative<LookFailed>(*event)) {
+      if (std::holds_alternative<LookupFailed>(*event)) {
         if (!looking) continue;
         looking = false;
         waits = false;  // The driver says so itself.

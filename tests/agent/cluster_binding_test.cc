@@ -23,8 +23,8 @@ TEST(ClusterBinding, AnotherGroupIsFollowedOnlyWithPermissionAndOnce) {
 TEST(ClusterBinding, OnlyWhatALeaderInOfficeBeganMayBegin) {
   ClusterBinding binding(1, false);
   EXPECT_TRUE(binding.IsLed(GidOf(1).gtrid, std::nullopt));
-  binding.LeaderCame(5);
-  binding.LeaderCame(4);  // One that does not know yet that it was deposed.
+  binding.LeaderConnected(5);
+  binding.LeaderConnected(4);  // One that does not know yet that it was deposed.
   EXPECT_FALSE(binding.IsLed(GidOf(4).gtrid, 7));
   EXPECT_TRUE(binding.IsLed(GidOf(5).gtrid, 7));
   EXPECT_FALSE(binding.IsLed(GidOf(9).gtrid, 8)) << "of another group";
@@ -32,8 +32,8 @@ TEST(ClusterBinding, OnlyWhatALeaderInOfficeBeganMayBegin) {
 
 TEST(ClusterBinding, EachGroupOfTheClusterHasTermsOfItsOwn) {
   ClusterBinding binding(1, false);
-  binding.LeaderCame(5);
-  binding.LeaderCame(2, 3);
+  binding.LeaderConnected(5);
+  binding.LeaderConnected(2, 3);
   Gid gid = GidOf(2);
   EXPECT_FALSE(binding.IsLed(gid.gtrid, 7));
   gid.gtrid.group = 3;
@@ -47,7 +47,7 @@ TEST(ClusterBinding, EachGroupOfTheClusterHasTermsOfItsOwn) {
 
 TEST(ClusterBinding, AnotherGroupCountsFromTheBeginning) {
   ClusterBinding binding(1, true);
-  binding.LeaderCame(5);
+  binding.LeaderConnected(5);
   EXPECT_EQ(binding.Open(GidOf(5), 1), OpenedGids::Verdict::kFresh);
   EXPECT_EQ(binding.Open(GidOf(5), 1), OpenedGids::Verdict::kRepeated);
   binding.Left();

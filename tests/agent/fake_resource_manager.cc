@@ -13,7 +13,7 @@ using adapters::Decision;
 using adapters::Evidence;
 using adapters::Finish;
 using adapters::FinishAnswer;
-using adapters::JournalWord;
+using adapters::JournalState;
 using adapters::PrepareAnswer;
 using adapters::ResultSet;
 using adapters::StartOptions;
@@ -155,7 +155,7 @@ class FakeWorkSession final : public adapters::WorkSession {
   }
 
   FinishAnswer FinishPrepared(Decision decision, const Evidence& evidence,
-                              JournalWord word) override {
+                              JournalState word) override {
     {
       MutexLock lock(db_.mutex_);
       if (IsLost()) return {.finish = Finish::kTransient, .detail = "lost", .session_lost = true};
@@ -195,11 +195,11 @@ class FakeFinishSession final : public adapters::FinishSession {
         cluster_(std::move(cluster)),
         resource_(std::move(resource)) {}
 
-  FinishAnswer Commit(const Gid& gid, const Evidence& evidence, JournalWord word) override {
+  FinishAnswer Commit(const Gid& gid, const Evidence& evidence, JournalState word) override {
     return Finished(gid, true, evidence, word);
   }
   FinishAnswer Rollback(const Gid& gid, const Evidence& evidence) override {
-    return Finished(gid, false, evidence, JournalWord::kNothing);
+    return Finished(gid, false, evidence, JournalState::kNothing);
   }
   Result<std::vector<adapters::PreparedBranch>> Recover() override {
     MutexLock lock(db_.mutex_);
@@ -251,7 +251,7 @@ class FakeFinishSession final : public adapters::FinishSession {
     for (const Gid& gid : gids) db_.witnesses_.erase(gid);
     return Ok();
   }
-  Result<std::vector<Gid>> Unforgotten() override {
+  Result<std::vector<Gid>> OldWitnesses() override {
     MutexLock lock(db_.mutex_);
     const auto next =
         read_.has_value() ? db_.witnesses_.upper_bound(*read_) : db_.witnesses_.begin();
@@ -263,7 +263,7 @@ class FakeFinishSession final : public adapters::FinishSession {
 
  private:
   bool IsLost() REQUIRES(db_.mutex_) { return db_.down_ || restarts_ != db_.restarts_; }
-  FinishAnswer Finished(const Gid& gid, bool commit, const Evidence& evidence, JournalWord word) {
+  FinishAnswer Finished(const Gid& gid, bool commit, const Evidence& evidence, JournalState word) {
     {
       MutexLock lock(db_.mutex_);
       if (IsLost()) {
@@ -340,7 +340,7 @@ Evidence FakeDatabase::EvidenceOf(const adapters::AppHeldBranch& branch) {
 }
 
 FinishAnswer FakeDatabase::Finish(const Gid& gid, bool commit, const void* session,
-                                  const Evidence& evidence, JournalWord word) {
+                                  const Evidence& evidence, JournalState word) {
   if (!commit && refuses_rollbacks_) {
     return {.finish = adapters::Finish::kRefused, .detail = "permission denied", .no_effect = true};
   }
@@ -352,7 +352,7 @@ FinishAnswer FakeDatabase::Finish(const Gid& gid, bool commit, const void* sessi
   }
   auto it = prepared_.find(gid);
   if (it == prepared_.end()) {
-    if (commit && word != JournalWord::kNothing) return {.finish = Finish::kDone};
+    if (commit && word != JournalState::kNothing) return {.finish = Finish::kDone};
     if (evidence.find("app=finishes") != std::string::npos) return {.finish = Finish::kDone};
     return {.finish = Finish::kHazard, .code = "42704", .detail = "no such prepared branch"};
   }

@@ -111,7 +111,7 @@ class FakeDatabase {
   // What a login hears; nothing: it is in.
   std::optional<adapters::WorkError> Login() REQUIRES(mutex_);
   adapters::FinishAnswer Finish(const Gid& gid, bool commit, const void* session,
-                                const adapters::Evidence& evidence, adapters::JournalWord word)
+                                const adapters::Evidence& evidence, adapters::JournalState word)
       EXCLUDES(mutex_);
   static adapters::Evidence EvidenceOf(const adapters::AppHeldBranch& branch);
 

@@ -44,7 +44,7 @@ class Order {
 class OneSession final : public adapters::FinishSession {
  public:
   explicit OneSession(Order& order) : order_(order) {}
-  FinishAnswer Commit(const Gid& gid, const Evidence&, adapters::JournalWord) override {
+  FinishAnswer Commit(const Gid& gid, const Evidence&, adapters::JournalState) override {
     order_.End(gid);
     if (gid.gtrid.seq == kLosesSession) {
       return {.finish = adapters::Finish::kTransient, .session_lost = true};
@@ -52,7 +52,7 @@ class OneSession final : public adapters::FinishSession {
     return {.finish = adapters::Finish::kDone};
   }
   FinishAnswer Rollback(const Gid&, const Evidence&) override { return {}; }
-  size_t TakesAtOnce() const override { return 16; }
+  size_t BatchSizeMax() const override { return 16; }
   std::vector<FinishAnswer> FinishAll(const std::vector<adapters::FinishOrder>& orders) override {
     std::vector<FinishAnswer> answers;
     for (const adapters::FinishOrder& one : orders) answers.push_back(End(one));

@@ -191,7 +191,7 @@ class LinkTest : public ::testing::Test {
     }
     const Event& event = events_[next_++];
     if (std::holds_alternative<LinkWelcomed>(event)) return "welcomed";
-    if (std::holds_alternative<LinkSaid>(event)) return "said";
+    if (std::holds_alternative<LinkMessage>(event)) return "said";
     if (std::holds_alternative<LinkDown>(event)) return "down";
     return "other";
   }

@@ -163,7 +163,7 @@ TEST_F(LockWatchTest, ACostlyLookIsFollowedByALongRest) {
   Pass(kLook);
   watch_.Found(now_, "pg", {On("1", "2")}, owners_);
   EXPECT_FALSE(watch_.IsDue(now_ + kLook, /*long_work=*/true));
-  EXPECT_TRUE(watch_.IsDue(now_ + LockWatch::kRestPerLook * kLook, true));
+  EXPECT_TRUE(watch_.IsDue(now_ + LockWatch::kPauseFactor * kLook, true));
 }
 
 // As where one was begun ahead, and then another kind of transaction took its sessions.
@@ -179,7 +179,7 @@ TEST_F(LockWatchTest, ASessionThatTwoTransactionsNameIsAStrangers) {
 TEST_F(LockWatchTest, WhatWasAskedIsAskedAgainAfterAFailure) {
   watch_.Ask(now_, {.resource = "pg", .round = 7});
   watch_.Begin(now_, owners_);
-  watch_.Failed(now_, LockWatch::Failure::kPassing);
+  watch_.Failed(now_, LockWatch::Failure::kTransient);
   EXPECT_FALSE(watch_.IsDue(now_, true));
   EXPECT_TRUE(watch_.IsDue(now_ + LockWatch::kAgain, false));
   watch_.Begin(now_, owners_);

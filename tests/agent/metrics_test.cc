@@ -16,7 +16,7 @@ namespace {
 
 using adapters::Cause;
 using adapters::Finish;
-using adapters::JournalWord;
+using adapters::JournalState;
 using test_support::Scrape;
 using ::testing::AllOf;
 using ::testing::HasSubstr;
@@ -67,7 +67,7 @@ TEST_F(MeasuredManagerTest, EveryVerbIsCountedOnceAndPassedOn) {
   const Gid committed = Prepared(*work);
   EXPECT_FALSE(work->AttachedWhenPrepared());
   auto finisher = Finisher();
-  EXPECT_EQ(finisher->Commit(committed, "fake=1", JournalWord::kWill).finish, Finish::kDone);
+  EXPECT_EQ(finisher->Commit(committed, "fake=1", JournalState::kWill).finish, Finish::kDone);
   const Gid aborted = Prepared(*work);
   EXPECT_EQ(finisher->Recover()->size(), 1u);
   EXPECT_EQ(finisher->Rollback(aborted, "fake=1").finish, Finish::kDone);
@@ -99,11 +99,11 @@ TEST_F(MeasuredManagerTest, AnAttachedBranchIsFinishedOnItsSession) {
   auto work = Work();
   Prepared(*work);
   EXPECT_TRUE(work->AttachedWhenPrepared());
-  EXPECT_EQ(work->FinishPrepared(adapters::Decision::kCommit, "fake=1", JournalWord::kWill).finish,
+  EXPECT_EQ(work->FinishPrepared(adapters::Decision::kCommit, "fake=1", JournalState::kWill).finish,
             Finish::kDone);
   Prepared(*work);
   EXPECT_EQ(
-      work->FinishPrepared(adapters::Decision::kAbort, "fake=1", JournalWord::kNothing).finish,
+      work->FinishPrepared(adapters::Decision::kAbort, "fake=1", JournalState::kNothing).finish,
       Finish::kDone);
   EXPECT_EQ(Count("commit", "done"), 1);
   EXPECT_EQ(Count("rollback", "done"), 1);
@@ -139,7 +139,7 @@ TEST_F(MeasuredManagerTest, AnswersFallIntoTheirClasses) {
     adapters::FinishAnswer failure;
     failure.finish = finish;
     database_.FailCommits(1, failure);
-    EXPECT_EQ(finisher->Commit(gid, "fake=1", JournalWord::kWill).finish, finish);
+    EXPECT_EQ(finisher->Commit(gid, "fake=1", JournalState::kWill).finish, finish);
     EXPECT_EQ(Count("commit", answer), 1) << answer;
   }
   EXPECT_EQ(Count("commit", "done"), 0);

@@ -11,25 +11,26 @@ using std::chrono::milliseconds;
 
 constexpr MonotonicTime kStart{std::chrono::hours(1)};
 
-TEST(News, IsWhatWasNotSaidLately) {
-  News news;
+TEST(LogDeduplicator, IsWhatWasNotSaidLately) {
+  LogDeduplicator news;
   EXPECT_TRUE(news.Is("orders", "wrong password", kStart));
   for (int i = 1; i < 100; ++i) {
     EXPECT_FALSE(news.Is("orders", "wrong password", kStart + i * milliseconds(200)));
   }
   EXPECT_TRUE(news.Is("stock", "wrong password", kStart));
   EXPECT_TRUE(news.Is("orders", "no such database", kStart));
-  EXPECT_TRUE(news.Is("orders", "no such database", kStart + News::kAgain));
+  EXPECT_TRUE(news.Is("orders", "no such database", kStart + LogDeduplicator::kAgain));
   EXPECT_TRUE(news.Over("orders"));
   EXPECT_FALSE(news.Over("orders"));
-  EXPECT_TRUE(news.Is("orders", "no such database", kStart + News::kAgain));
+  EXPECT_TRUE(news.Is("orders", "no such database", kStart + LogDeduplicator::kAgain));
 }
 
-TEST(News, RemembersSoManySubjectsAndNoMore) {
-  News news;
-  for (size_t i = 0; i <= News::kSubjectsMax; ++i) news.Is(std::to_string(i), "x", kStart);
+TEST(LogDeduplicator, RemembersSoManySubjectsAndNoMore) {
+  LogDeduplicator news;
+  for (size_t i = 0; i <= LogDeduplicator::kSubjectsMax; ++i)
+    news.Is(std::to_string(i), "x", kStart);
   EXPECT_TRUE(news.Is("1", "x", kStart));
-  EXPECT_FALSE(news.Is(std::to_string(News::kSubjectsMax), "x", kStart));
+  EXPECT_FALSE(news.Is(std::to_string(LogDeduplicator::kSubjectsMax), "x", kStart));
 }
 
 TEST(RetryPause, GrowsUpToAMostAndBeginsAnewAfterASuccess) {

@@ -54,7 +54,7 @@ class NotingSession final : public WorkSession {
   void Cancel() override { ++server_.cancelled; }
   bool AttachedWhenPrepared() const override { return false; }
   adapters::FinishAnswer FinishPrepared(adapters::Decision, const adapters::Evidence&,
-                                        adapters::JournalWord) override {
+                                        adapters::JournalState) override {
     return {};
   }
 
@@ -80,7 +80,7 @@ class NotingPrimary final : public adapters::ResourceManager {
 // It has all of an idle primary.
 class NotingReplica final : public adapters::Replica {
  public:
-  using Place = std::variant<adapters::LogPlace, adapters::Hindrance>;
+  using Place = std::variant<adapters::LogPosition, adapters::ReplicaProblem>;
 
   explicit NotingReplica(NotedServer& server) : server_(server) {}
   OpenedWork OpenReadSession() override { return NotingSession::Open(server_); }
@@ -90,11 +90,11 @@ class NotingReplica final : public adapters::Replica {
   }
   Place Replayed() override {
     server_.hangs.wait(true);
-    return adapters::LogPlace{};
+    return adapters::LogPosition{};
   }
-  Place Written() override { return adapters::LogPlace{}; }
-  std::optional<adapters::Hindrance> WhyStranger(const adapters::LogPlace&,
-                                                 const adapters::LogPlace&) override {
+  Place Written() override { return adapters::LogPosition{}; }
+  std::optional<adapters::ReplicaProblem> WhyNotReplica(const adapters::LogPosition&,
+                                                        const adapters::LogPosition&) override {
     return std::nullopt;
   }
   bool Includes(const std::string&, const std::string&) const override { return true; }

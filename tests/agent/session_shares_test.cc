@@ -41,7 +41,7 @@ TEST_F(SessionSharesTest, NobodyGetsMoreThanThereAre) {
 TEST_F(SessionSharesTest, WhoClosesARingBeginsAnewAndTheOthersGoOn) {
   for (uint64_t tx : {1, 1, 2, 2}) ASSERT_EQ(Ask(tx), Answer::kTake);
   EXPECT_EQ(Ask(1), Answer::kBusy) << "the other may end";
-  EXPECT_EQ(Ask(2), Answer::kInVain);
+  EXPECT_EQ(Ask(2), Answer::kDeadlock);
   EXPECT_EQ(Ask(1), Answer::kBusy);
   Give(2);
   Give(2);
@@ -54,13 +54,13 @@ TEST_F(SessionSharesTest, ARingMayGoThroughSeveralResources) {
   for (int i = 0; i < 4; ++i) ASSERT_EQ(Ask(1, "a"), Answer::kTake);
   for (int i = 0; i < 4; ++i) ASSERT_EQ(Ask(2, "b"), Answer::kTake);
   EXPECT_EQ(Ask(1, "b"), Answer::kBusy);
-  EXPECT_EQ(Ask(2, "a"), Answer::kInVain);
+  EXPECT_EQ(Ask(2, "a"), Answer::kDeadlock);
 }
 
 TEST_F(SessionSharesTest, WhoAsksNoMoreDoesNotWait) {
   for (uint64_t tx : {1, 1, 2, 2}) ASSERT_EQ(Ask(tx), Answer::kTake);
   EXPECT_EQ(Ask(1), Answer::kBusy);
-  now_ += SessionShares::kAsksAgain + std::chrono::milliseconds(1);
+  now_ += SessionShares::kRetryWindow + std::chrono::milliseconds(1);
   EXPECT_EQ(Ask(2), Answer::kBusy) << "the first has found another way";
 }
 
@@ -85,7 +85,7 @@ TEST_F(SessionSharesTest, NoMoreIsKeptThanThereAreClientsWaiting) {
   Give(2);
   EXPECT_EQ(AskAs("many", 5), Answer::kTake);
   EXPECT_EQ(AskAs("many", 6), Answer::kBusy);
-  now_ += SessionShares::kAsksAgain;
+  now_ += SessionShares::kRetryWindow;
   EXPECT_EQ(AskAs("many", 6), Answer::kTake) << "the other has found another way";
 }
 
@@ -121,7 +121,7 @@ TEST_F(SessionSharesTest, AllGetThroughInTheEnd) {
     for (const auto& [tx, count] : std::map(held)) {
       const Answer answer = Ask(tx);
       if (answer == Answer::kTake) ++held[tx];
-      if (answer != Answer::kInVain && held[tx] < 3) continue;
+      if (answer != Answer::kDeadlock && held[tx] < 3) continue;
       done += held[tx] == 3 ? 1 : 0;
       for (int i = 0; i < held[tx]; ++i) Give(tx);
       if (held[tx] < 3) held[++next] = 0;  // It begins anew.

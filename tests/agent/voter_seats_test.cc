@@ -47,7 +47,7 @@ class StoreOnDisk final : public JournalStore {
 };
 
 // One life of an agent.
-class Life final : public VoterSeats::Branches {
+class Life final : public VoterTable::Branches {
  public:
   Life(Disk& disk, uint64_t incarnation)
       : disk_(disk),
@@ -74,7 +74,7 @@ class Life final : public VoterSeats::Branches {
   }
   const std::optional<quorum::Answer>& answer() const { return answer_; }
   Journal& journal() { return *journal_; }
-  VoterSeats& seats() { return seats_; }
+  VoterTable& seats() { return seats_; }
 
   std::optional<Gid> open;
   std::optional<Gid> given_up;
@@ -83,29 +83,29 @@ class Life final : public VoterSeats::Branches {
  private:
   Disk& disk_;
   std::unique_ptr<Journal> journal_;
-  VoterSeats seats_;
+  VoterTable seats_;
   std::optional<quorum::Answer> answer_;
 };
 
 constexpr quorum::Ballot kBallot{.round = 1, .proposer = 9};
 
-class VoterSeatsTest : public testing::Test {
+class VoterTableTest : public testing::Test {
  protected:
   Disk disk_;
   const Gid gid_ = GidNumber(1);
 };
 
-TEST_F(VoterSeatsTest, ARepinnedAgentJoinsNoBallotOfTheEarlierIncarnation) {
+TEST_F(VoterTableTest, ARepinnedAgentJoinsNoBallotOfTheEarlierIncarnation) {
   Life life(disk_, 1);
   ASSERT_TRUE(life.seats().Bind(gid_, {{gid_.bqual, ""}}));
   ASSERT_TRUE(life.journal().Pin({.cluster = "test", .uuid = "u", .group_incarnation = 2}).ok());
   const auto answer = life.Ask(gid_, quorum::Accept{{kBallot, Value::kCommit}});
-  EXPECT_TRUE(answer && std::holds_alternative<quorum::NoWord>(*answer));
+  EXPECT_TRUE(answer && std::holds_alternative<quorum::VoteUnknown>(*answer));
 }
 
 // docs/internals/protocols.md 7.1, rules 1 to 3: a power cut must not take back what somebody has
 // heard.
-TEST_F(VoterSeatsTest, VotesAndAnswersWaitForTheDisk) {
+TEST_F(VoterTableTest, VotesAndAnswersWaitForTheDisk) {
   Life life(disk_, 1);
   ASSERT_TRUE(life.seats().Bind(gid_, {{gid_.bqual, ""}}));
   bool voted = false;
@@ -124,12 +124,12 @@ TEST_F(VoterSeatsTest, VotesAndAnswersWaitForTheDisk) {
 }
 
 // Rule 4. Whose journal was lost, or told to forget, may have voted yes.
-TEST_F(VoterSeatsTest, RefusesOnlyWhatItHasSurelyNeverVotedFor) {
+TEST_F(VoterTableTest, RefusesOnlyWhatItHasSurelyNeverVotedFor) {
   const quorum::Elect elect{kBallot};
   {
     Life life(disk_, 1);
     life.open = GidNumber(2);
-    EXPECT_EQ(life.Ask(gid_, elect), quorum::Answer(quorum::NoWord{})) << "never heard of";
+    EXPECT_EQ(life.Ask(gid_, elect), quorum::Answer(quorum::VoteUnknown{})) << "never heard of";
     EXPECT_FALSE(life.Ask(GidNumber(2), elect).has_value()) << "open, and never asked for a vote";
     life.LetDiskAnswer();
     EXPECT_EQ(life.answer(), quorum::Answer(quorum::Refused{}));
@@ -137,14 +137,14 @@ TEST_F(VoterSeatsTest, RefusesOnlyWhatItHasSurelyNeverVotedFor) {
     EXPECT_FALSE(life.seats().Bind(GidNumber(2), {})) << "it has refused for ever";
   }
   Life next(disk_, 2);
-  EXPECT_EQ(next.Ask(gid_, elect, /*enlisted_in=*/7), quorum::Answer(quorum::NoWord{}))
+  EXPECT_EQ(next.Ask(gid_, elect, /*enlisted_in=*/7), quorum::Answer(quorum::VoteUnknown{}))
       << "by an agent whose journal is lost";
   next.Ask(gid_, elect, /*enlisted_in=*/1);
   next.LetDiskAnswer();
   EXPECT_EQ(next.answer(), quorum::Answer(quorum::Refused{})) << "its journal goes back to that";
 }
 
-TEST_F(VoterSeatsTest, EvidenceOutlivesTheProcessAndGoesWithTheVote) {
+TEST_F(VoterTableTest, EvidenceOutlivesTheProcessAndGoesWithTheVote) {
   {
     Life life(disk_, 1);
     life.seats().Bind(gid_, {{gid_.bqual, ""}});
@@ -161,7 +161,7 @@ TEST_F(VoterSeatsTest, EvidenceOutlivesTheProcessAndGoesWithTheVote) {
   EXPECT_EQ(next.journal().EvidenceOf(gid_), "");
 }
 
-TEST_F(VoterSeatsTest, AnOutcomeThatAnotherAgentTellsIsCarriedOut) {
+TEST_F(VoterTableTest, AnOutcomeThatAnotherAgentTellsIsCarriedOut) {
   Life life(disk_, 1);
   life.seats().Bind(gid_, {{gid_.bqual, ""}});
   life.Ask(gid_, quorum::Told{Value::kCommit});

@@ -119,8 +119,8 @@ void LogDriver::Fail(const Status& status) {
 // ---- Either -------------------------------------------------------------------------------------
 
 void LogDriver::Propose(std::string record, txlog::Term term) {
-  log_->Propose(std::move(record), term, [this](txlog::Fate fate) {
-    if (fate != txlog::Fate::kDurable) inbox_.Post(NotDurable{});
+  log_->Propose(std::move(record), term, [this](txlog::ProposalResult fate) {
+    if (fate != txlog::ProposalResult::kDurable) inbox_.Post(NotDurable{});
   });
 }
 

@@ -131,7 +131,7 @@ void WireAgent::Run() {
       [this](std::vector<agent::Event> events) {
         std::map<agent::CoordinatorLink*, link::AgentInput> replies;
         for (agent::Event& event : events) {
-          if (const auto* said = std::get_if<agent::LinkSaid>(&event)) {
+          if (const auto* said = std::get_if<agent::LinkMessage>(&event)) {
             if (said->said.leadership.has_value()) Note(said->from, *said->said.leadership);
             Hear(said->said, &replies[said->from]);
           } else if (const auto* welcomed = std::get_if<agent::LinkWelcomed>(&event)) {

@@ -34,7 +34,7 @@ class AdviceTest : public testing::Test {
   void Report(Fact kind, uint32_t round = 0) {
     Journal().facts.push_back({GidOf(0), kind, {.round = round}});
   }
-  Result<ResolutionPlan> Plan(const Wish& wish) const {
+  Result<ResolutionPlan> Plan(const ResolutionRequest& wish) const {
     return PlanResolution(evidence_.branches, wish, Advise(evidence_));
   }
 
@@ -111,7 +111,7 @@ TEST_F(AdviceTest, AKnownOutcomeFillsAGapButOverridesNoProof) {
 
 #if defined(ASSENT_FAILPOINTS)
 TEST_F(AdviceTest, EachSeededBugAllowsAnUnsafeResolution) {
-  auto allowed_with = [&](Mutant mutant, const Wish& wish) {
+  auto allowed_with = [&](Mutant mutant, const ResolutionRequest& wish) {
     EXPECT_FALSE(Plan(wish).ok());
     const ScopedMutant bug(mutant);
     EXPECT_TRUE(Plan(wish).ok());

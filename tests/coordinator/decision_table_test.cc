@@ -47,7 +47,7 @@ TEST_F(Table, TheFirstDecisionStands) {
 TEST_F(Table, ADecisionCountsOnlyInTheTermThatIssuedItsGtrid) {
   EXPECT_EQ(table.Apply(7, Decide(5, 1)), ApplyAnswer::kWrongTerm);
   EXPECT_EQ(table.Apply(4, Decide(5, 1)), ApplyAnswer::kWrongTerm);
-  EXPECT_EQ(table.Look(At(5, 1)), DecisionTable::Word::kNoRecord);
+  EXPECT_EQ(table.LoggedStateOf(At(5, 1)), DecisionTable::LoggedState::kNoRecord);
 }
 
 TEST_F(Table, RecordsOfOtherGroupsAreForeign) {
@@ -86,9 +86,9 @@ TEST(GroupStartTest, TheFirstIncarnationOnRecordStands) {
 TEST_F(Table, AnEndedTransactionLeavesABit) {
   table.Apply(5, Decide(5, 64));
   EndAt(5, 64);
-  EXPECT_EQ(table.Look(At(5, 64)), DecisionTable::Word::kEnded);
-  EXPECT_EQ(table.Look(At(5, 63)), DecisionTable::Word::kNoRecord);
-  EXPECT_EQ(table.Look(At(5, 65)), DecisionTable::Word::kNoRecord);
+  EXPECT_EQ(table.LoggedStateOf(At(5, 64)), DecisionTable::LoggedState::kEnded);
+  EXPECT_EQ(table.LoggedStateOf(At(5, 63)), DecisionTable::LoggedState::kNoRecord);
+  EXPECT_EQ(table.LoggedStateOf(At(5, 65)), DecisionTable::LoggedState::kNoRecord);
   EXPECT_TRUE(table.ListsCommit(GidAt(5, 64))) << "a database back from a standby asks again";
   EXPECT_FALSE(table.ListsCommit(GidAt(5, 64, 2)));
   EXPECT_EQ(table.Apply(5, Decide(5, 64)), ApplyAnswer::kAlreadyDecided);
@@ -128,7 +128,7 @@ TEST_F(Table, NoAttemptOfABranchThatReadOnlyWins) {
 
 TEST_F(Table, EndOfAnUnknownGtridIsNotFound) {
   EXPECT_EQ(table.Apply(5, End{{At(5, 1)}}), ApplyAnswer::kNotFound);
-  EXPECT_EQ(table.Look(At(5, 1)), DecisionTable::Word::kNoRecord);
+  EXPECT_EQ(table.LoggedStateOf(At(5, 1)), DecisionTable::LoggedState::kNoRecord);
 }
 
 TEST_F(Table, AHeuristicOutcomeStaysUntilForgotten) {
@@ -138,7 +138,7 @@ TEST_F(Table, AHeuristicOutcomeStaysUntilForgotten) {
   EXPECT_EQ(table.Apply(5, End{{At(5, 1)}}), ApplyAnswer::kNotFound) << "END is withheld";
   ASSERT_NE(table.Find(At(5, 1)), nullptr);
   EXPECT_EQ(table.Apply(5, ForgetHeuristic{At(5, 1)}), ApplyAnswer::kAccepted);
-  EXPECT_EQ(table.Look(At(5, 1)), DecisionTable::Word::kEnded);
+  EXPECT_EQ(table.LoggedStateOf(At(5, 1)), DecisionTable::LoggedState::kEnded);
   EXPECT_EQ(table.Apply(5, ForgetHeuristic{At(5, 1)}), ApplyAnswer::kNotFound);
 }
 
@@ -156,7 +156,8 @@ TEST_F(Table, AHeuristicOutcomeWithoutACommitIsKeptToo) {
     ASSERT_NE(table.FindStrays(gid.gtrid), nullptr);
     EXPECT_EQ(*table.FindStrays(gid.gtrid), std::vector<Heuristic>{stray});
   }
-  EXPECT_EQ(table.Look(At(5, 9)), DecisionTable::Word::kNoRecord) << "it stays aborted";
+  EXPECT_EQ(table.LoggedStateOf(At(5, 9)), DecisionTable::LoggedState::kNoRecord)
+      << "it stays aborted";
   EXPECT_EQ(table.Apply(5, End{{At(5, 1)}}), ApplyAnswer::kAccepted)
       << "the commit itself has no heuristic branch";
   for (const Gid& gid : {GidAt(5, 9), GidAt(5, 1, 2), GidAt(5, 2)}) {
@@ -171,7 +172,7 @@ TEST_F(Table, AHeuristicOutcomeWithoutACommitIsKeptToo) {
 TEST_F(Table, ForgetNeedsAHeuristicOutcome) {
   table.Apply(5, Decide(5, 1));
   EXPECT_EQ(table.Apply(5, ForgetHeuristic{At(5, 1)}), ApplyAnswer::kNotFound);
-  EXPECT_EQ(table.Look(At(5, 1)), DecisionTable::Word::kUnfinished);
+  EXPECT_EQ(table.LoggedStateOf(At(5, 1)), DecisionTable::LoggedState::kUnfinished);
 }
 
 TEST_F(Table, RetentionIsCountedInTicks) {
@@ -181,14 +182,16 @@ TEST_F(Table, RetentionIsCountedInTicks) {
   table.Apply(6, Decide(6, 200));
   EndAt(6, 200);
   Ticks(9);
-  EXPECT_EQ(table.Look(At(5, 1)), DecisionTable::Word::kEnded) << "not yet ten ticks old";
+  EXPECT_EQ(table.LoggedStateOf(At(5, 1)), DecisionTable::LoggedState::kEnded)
+      << "not yet ten ticks old";
   Ticks(1);
-  EXPECT_EQ(table.Look(At(5, 1)), DecisionTable::Word::kForgotten);
-  EXPECT_EQ(table.Look(At(5, 0)), DecisionTable::Word::kForgotten) << "aborted ones as well";
-  EXPECT_EQ(table.Look(At(6, 200)), DecisionTable::Word::kEnded);
+  EXPECT_EQ(table.LoggedStateOf(At(5, 1)), DecisionTable::LoggedState::kForgotten);
+  EXPECT_EQ(table.LoggedStateOf(At(5, 0)), DecisionTable::LoggedState::kForgotten)
+      << "aborted ones as well";
+  EXPECT_EQ(table.LoggedStateOf(At(6, 200)), DecisionTable::LoggedState::kEnded);
   Ticks(1);
-  EXPECT_EQ(table.Look(At(6, 200)), DecisionTable::Word::kForgotten);
-  EXPECT_EQ(table.Look(At(6, 201)), DecisionTable::Word::kNoRecord);
+  EXPECT_EQ(table.LoggedStateOf(At(6, 200)), DecisionTable::LoggedState::kForgotten);
+  EXPECT_EQ(table.LoggedStateOf(At(6, 201)), DecisionTable::LoggedState::kNoRecord);
   EXPECT_TRUE(table.state().ended.bits.size() <= 1 && table.state().ended.attempts.empty())
       << "what is forgotten takes no room";
 }
@@ -196,10 +199,10 @@ TEST_F(Table, RetentionIsCountedInTicks) {
 TEST_F(Table, TheWatermarkKeepsTheUnfinished) {
   table.Apply(5, Decide(5, 1));
   Ticks(30);
-  EXPECT_EQ(table.Look(At(5, 1)), DecisionTable::Word::kUnfinished);
+  EXPECT_EQ(table.LoggedStateOf(At(5, 1)), DecisionTable::LoggedState::kUnfinished);
   EXPECT_TRUE(table.ListsCommit(GidAt(5, 1)));
   EndAt(5, 1);
-  EXPECT_EQ(table.Look(At(5, 1)), DecisionTable::Word::kForgotten);
+  EXPECT_EQ(table.LoggedStateOf(At(5, 1)), DecisionTable::LoggedState::kForgotten);
 }
 
 TEST_F(Table, ADecisionBelowTheWatermarkIsRefused) {
@@ -213,7 +216,7 @@ TEST_F(Table, AKeyCommitsOnce) {
   EXPECT_EQ(table.Apply(5, Decide(5, 2, 1, "order-17")), ApplyAnswer::kKeyConflict);
   ASSERT_NE(table.FindKey("order-17"), nullptr);
   EXPECT_EQ(table.FindKey("order-17")->gtrid, At(5, 1));
-  EXPECT_EQ(table.Look(At(5, 2)), DecisionTable::Word::kNoRecord);
+  EXPECT_EQ(table.LoggedStateOf(At(5, 2)), DecisionTable::LoggedState::kNoRecord);
 }
 
 TEST_F(Table, KeysLiveForTheirTicksAndAreBounded) {

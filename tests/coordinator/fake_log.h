@@ -45,7 +45,7 @@ class FakeLog final : public txlog::DecisionLog {
   struct Held {
     std::string record;
     txlog::Term term = 0;
-    std::function<void(txlog::Fate)> done;
+    std::function<void(txlog::ProposalResult)> done;
   };
 
   // What a restored node's log holds: a snapshot of entry 1. Before Start.
@@ -69,13 +69,13 @@ class FakeLog final : public txlog::DecisionLog {
   void ApplyFromOther(txlog::Term term, std::string record = "");
 
   // What became of the oldest held proposal.
-  void SayDurable();                     // Durable, not yet applied.
-  void ApplyHeld(txlog::Term term = 0);  // Applied; 0: in the term it was meant for.
-  void DropHeld(txlog::Fate fate);       // Refused or in doubt; never applied.
+  void SayDurable();                          // Durable, not yet applied.
+  void ApplyHeld(txlog::Term term = 0);       // Applied; 0: in the term it was meant for.
+  void DropHeld(txlog::ProposalResult fate);  // Refused or in doubt; never applied.
   void WantSnapshot() { listener_->OnSnapshotWanted(); }
 
   void Propose(std::string record, txlog::Term term,
-               std::function<void(txlog::Fate)> done) override;
+               std::function<void(txlog::ProposalResult)> done) override;
   void ReadBarrier(std::function<void(Status)> done) override { done(barrier); }
   void SaveSnapshot(txlog::Index index, std::string state) override;
   // Answered by the test.

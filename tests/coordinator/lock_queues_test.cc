@@ -98,12 +98,12 @@ TEST_F(Locks, WhoeverDoesNotWaitHearsAtOnceThatItIsHeld) {
   Settle();
   const auto refused = Acquire("a", Client(2));
   Pass({});
-  EXPECT_EQ(ResultOf(refused), Result::kTimeUp);
+  EXPECT_EQ(ResultOf(refused), Result::kTimedOut);
   const auto patient = Acquire("a", Client(2), milliseconds(50));
   Pass(milliseconds(49));
   EXPECT_FALSE(Heard(patient));
   Pass(milliseconds(1));
-  EXPECT_EQ(ResultOf(patient), Result::kTimeUp);
+  EXPECT_EQ(ResultOf(patient), Result::kTimedOut);
   EXPECT_FALSE(queues_.Next() && *queues_.Next() <= now_) << "nothing is due any more";
 }
 
@@ -112,7 +112,7 @@ TEST_F(Locks, SharedRequestsDoNotTimeOutOnEachOthersRecords) {
   const auto writer = Acquire("a", Client(2));
   const auto reader = Acquire("a", Client(3), {}, /*shared=*/true);
   Pass({});
-  EXPECT_EQ(ResultOf(writer), Result::kTimeUp);
+  EXPECT_EQ(ResultOf(writer), Result::kTimedOut);
   Settle();
   EXPECT_EQ(ResultOf(reader), Result::kHeld);
   Release("a", Client(1));
@@ -197,7 +197,7 @@ TEST_F(Locks, ARepeatedCallHearsTheSameToken) {
   EXPECT_EQ(Heard(later)->token, 1u);
   const auto other_thread = Acquire("a", Client(1, 2));
   Pass({});
-  EXPECT_EQ(ResultOf(other_thread), Result::kTimeUp) << "threads of a client keep each other out";
+  EXPECT_EQ(ResultOf(other_thread), Result::kTimedOut) << "threads of a client keep each other out";
 }
 
 TEST_F(Locks, ASharedOneIsNotTurnedIntoOneAlone) {
@@ -285,11 +285,11 @@ TEST_F(Locks, TheNextLeaderGivesEveryClientItsTimeAndEndsWhatWasAborted) {
   Acquire("c", Of(Transaction(2)));
   Settle();
   const auto waits = Acquire("a", Client(2), seconds(60));
-  queues_.LeadLost();
-  EXPECT_EQ(ResultOf(waits), Result::kLeadLost);
+  queues_.OnLeadershipLost();
+  EXPECT_EQ(ResultOf(waits), Result::kLeadershipLost);
 
   LockQueues next(locks_, kLease);
-  next.LeadTaken(now_, [](const Gtrid& gtrid) { return gtrid == Transaction(1); });
+  next.OnLeadershipGained(now_, [](const Gtrid& gtrid) { return gtrid == Transaction(1); });
   for (const LockChange& change : next.TakeChanges()) locks_.Apply(change);
   EXPECT_EQ(locks_.Find("b"), nullptr);
   EXPECT_NE(locks_.Find("c"), nullptr);
@@ -377,14 +377,14 @@ TEST_F(Locks, WhoeverWatchesHearsOfEachChange) {
   queues_.Watch(102, "a", 0, now_ + seconds(60));
   EXPECT_EQ(ResultOf(102), Result::kChanged) << "it has changed since";
   Pass(seconds(1));
-  EXPECT_EQ(ResultOf(101), Result::kTimeUp);
+  EXPECT_EQ(ResultOf(101), Result::kTimedOut);
 }
 
 // Sees that nobody passes another who waits, and that no lease ends before its time.
 class Referee {
  public:
   void Asked(LockQueues::Call call, const std::string& name, const LockOwner& owner) {
-    const Wish wish(name, owner);
+    const LockRequest wish(name, owner);
     if (unanswered_[wish]++ == 0) waits_since_[wish] = call;
     wishes_.emplace(call, wish);
   }
@@ -410,11 +410,11 @@ class Referee {
   }
 
  private:
-  using Wish = std::pair<std::string, LockOwner>;
+  using LockRequest = std::pair<std::string, LockOwner>;
 
-  std::map<LockQueues::Call, Wish> wishes_;  // Of the calls without an answer.
-  std::map<Wish, int> unanswered_;
-  std::map<Wish, LockQueues::Call> waits_since_;
+  std::map<LockQueues::Call, LockRequest> wishes_;  // Of the calls without an answer.
+  std::map<LockRequest, int> unanswered_;
+  std::map<LockRequest, LockQueues::Call> waits_since_;
   std::map<uint64_t, MonotonicTime> lasts_until_;  // By client.
 };
 

@@ -8,13 +8,13 @@ namespace {
 
 using acts::Kind;
 
-acts::Act Next(const OperatorActs& acts, Kind kind, const std::string& subject) {
+acts::Act Next(const AuditState& acts, Kind kind, const std::string& subject) {
   const uint64_t number = acts.next_number();
   return {.number = number, .kind = kind, .subject = subject, .chain = std::to_string(number)};
 }
 
-TEST(OperatorActs, ADoubledOrLateRecordIsNotOfTheChain) {
-  OperatorActs acts;
+TEST(AuditState, ADoubledOrLateRecordIsNotOfTheChain) {
+  AuditState acts;
   const acts::Act first = Next(acts, Kind::kForget, "one");
   EXPECT_TRUE(acts.Add(first));
   EXPECT_FALSE(acts.Add(first));
@@ -24,8 +24,8 @@ TEST(OperatorActs, ADoubledOrLateRecordIsNotOfTheChain) {
   EXPECT_EQ(acts.kept.size(), 1u);
 }
 
-TEST(OperatorActs, APauseLastsUntilResume) {
-  OperatorActs acts;
+TEST(AuditState, APauseLastsUntilResume) {
+  AuditState acts;
   EXPECT_TRUE(acts.Add(Next(acts, Kind::kPause, "pg")));
   acts::Act end = Next(acts, Kind::kPause, "my");  // Of an earlier pause.
   end.ends = 1;
@@ -37,13 +37,13 @@ TEST(OperatorActs, APauseLastsUntilResume) {
   EXPECT_EQ(acts.FindPause("pg"), nullptr);
 }
 
-TEST(OperatorActs, TheOldestAreDroppedAndAPauseIsKept) {
-  OperatorActs acts;
+TEST(AuditState, TheOldestAreDroppedAndAPauseIsKept) {
+  AuditState acts;
   EXPECT_TRUE(acts.Add(Next(acts, Kind::kPause, "pg")));
-  for (size_t i = 0; i < OperatorActs::kKeptMax + 1; ++i) {
+  for (size_t i = 0; i < AuditState::kKeptMax + 1; ++i) {
     ASSERT_TRUE(acts.Add(Next(acts, Kind::kForget, "one")));
   }
-  EXPECT_EQ(acts.kept.size(), OperatorActs::kKeptMax);
+  EXPECT_EQ(acts.kept.size(), AuditState::kKeptMax);
   EXPECT_EQ(acts.kept.front().number, 3u);
   EXPECT_EQ(acts.before, "2") << "the chain that the oldest goes on from";
   EXPECT_EQ(acts.Find(2), nullptr);
@@ -51,13 +51,13 @@ TEST(OperatorActs, TheOldestAreDroppedAndAPauseIsKept) {
   EXPECT_NE(acts.FindPause("pg"), nullptr);
 }
 
-TEST(OperatorActs, AResolutionOutlastsItsRecordAndItsTransaction) {
+TEST(AuditState, AResolutionOutlastsItsRecordAndItsTransaction) {
   const std::string gtrid = "prod-eu.028q5cu4qnjfe.0007.0000001a.00000100";
-  OperatorActs acts;
+  AuditState acts;
   EXPECT_TRUE(
       acts.Add(Next(acts, Kind::kResolveCommit, "assent:" + gtrid + ":A.stock_my.001.0001")));
   EXPECT_TRUE(acts.Add(Next(acts, Kind::kResolveRollback, gtrid)));
-  for (size_t i = 0; i < OperatorActs::kKeptMax + 1; ++i) {
+  for (size_t i = 0; i < AuditState::kKeptMax + 1; ++i) {
     ASSERT_TRUE(acts.Add(Next(acts, Kind::kPause, "pg")));
   }
   EXPECT_EQ(acts.ResolvedBefore(gtrid, acts.next_number(), /*wish=*/true), false);
@@ -75,8 +75,8 @@ TEST(OperatorActs, AResolutionOutlastsItsRecordAndItsTransaction) {
       << "an agent that was away may bring another branch";
 }
 
-TEST(OperatorActs, AResolutionThatCameTooLateDoesNotCount) {
-  OperatorActs acts;
+TEST(AuditState, AResolutionThatCameTooLateDoesNotCount) {
+  AuditState acts;
   EXPECT_TRUE(acts.Add(Next(acts, Kind::kResolveRollback, "one")));
   acts::Act late = Next(acts, Kind::kResolveCommit, "one");
   EXPECT_TRUE(acts.Add(late));
@@ -86,14 +86,14 @@ TEST(OperatorActs, AResolutionThatCameTooLateDoesNotCount) {
   EXPECT_EQ(acts.ResolvedBefore("one", acts.next_number(), true), false);
 }
 
-TEST(OperatorActs, OfManyResolutionsTheOldestTransactionsAreDropped) {
-  OperatorActs acts;
-  for (size_t i = 0; i <= OperatorActs::kResolvedMax; ++i) {
+TEST(AuditState, OfManyResolutionsTheOldestTransactionsAreDropped) {
+  AuditState acts;
+  for (size_t i = 0; i <= AuditState::kResolvedMax; ++i) {
     ASSERT_TRUE(acts.Add(Next(acts, Kind::kResolveCommit, std::to_string(1'000'000 + i))));
   }
-  EXPECT_EQ(acts.resolved.size(), OperatorActs::kResolvedMax / 2 + 1);
+  EXPECT_EQ(acts.resolved.size(), AuditState::kResolvedMax / 2 + 1);
   EXPECT_FALSE(acts.resolved.contains("1000000"));
-  EXPECT_TRUE(acts.resolved.contains(std::to_string(1'000'000 + OperatorActs::kResolvedMax)));
+  EXPECT_TRUE(acts.resolved.contains(std::to_string(1'000'000 + AuditState::kResolvedMax)));
 }
 
 }  // namespace

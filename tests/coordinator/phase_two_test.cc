@@ -56,7 +56,7 @@ class Player {
  private:
   std::optional<PhaseTwoEvent> EventOf(const Command& c) {
     if (c.verb == "start") return StartPhaseTwo{};
-    if (c.verb == "again") return TellAgain{.resource = c.Option("resource")};
+    if (c.verb == "again") return ResendDecision{.resource = c.Option("resource")};
     if (c.verb == "ended") {
       return BranchEnded{
           .gid = GidOf(c.Word(0)), .end = EndOf(c.Word(1)), .detail = c.Option("detail")};

@@ -22,15 +22,16 @@ KnownBranch Branch(const std::string& resource, AgentAnswer answer, std::optiona
 }
 
 // "roll back", "commit" or "-" for each branch, or why not.
-std::string Planned(const std::vector<KnownBranch>& branches, const Wish& wish = {}) {
+std::string Planned(const std::vector<KnownBranch>& branches, const ResolutionRequest& wish = {}) {
   const auto plan = PlanResolution(branches, wish);
   if (!plan.ok()) return std::string(CodeName(plan.status().code()));
   std::string text;
   for (const BranchPlan& branch : plan->branches) {
     EXPECT_NE(branch.why, "");
-    text += (text.empty() ? "" : ", ") + std::string(branch.act == Act::kNothing  ? "-"
-                                                     : branch.act == Act::kCommit ? "commit"
-                                                                                  : "roll back");
+    text += (text.empty() ? "" : ", ") + std::string(branch.act == ResolutionAction::kNothing ? "-"
+                                                     : branch.act == ResolutionAction::kCommit
+                                                         ? "commit"
+                                                         : "roll back");
   }
   return text + (plan->breaks.empty() ? "" : " against atomicity");
 }
@@ -90,8 +91,8 @@ TEST(Resolution, APersonMayCommitInstead) {
   const KnownBranch rolled_back = Branch("my", AgentAnswer::kHazard, Found::kRolledBack);
   const KnownBranch replaced = Branch("pg", AgentAnswer::kHazard, Found::kPrepared, {}, true);
   const std::string no = "FAILED_PRECONDITION";
-  const Wish commit{.commit = true};
-  const Wish all_the_same{.commit = true, .break_atomicity = true};
+  const ResolutionRequest commit{.commit = true};
+  const ResolutionRequest all_the_same{.commit = true, .break_atomicity = true};
   EXPECT_EQ(Planned({hazard, committed}, commit), "commit, -");
   EXPECT_EQ(Planned({hazard, rolled_back}, commit), no);
   EXPECT_EQ(Planned({hazard, rolled_back}, all_the_same), "commit, - against atomicity");

@@ -77,9 +77,9 @@ TEST(Restore, TheGroupIsOfANewIncarnationAndOfTheSameCluster) {
 
 TEST(Restore, WhatWasDecidedStaysDecided) {
   DecisionTable table = RestoredFrom(Backup(), 2);
-  EXPECT_EQ(table.Look(GidAt(1, 5, 1).gtrid), DecisionTable::Word::kUnfinished);
+  EXPECT_EQ(table.LoggedStateOf(GidAt(1, 5, 1).gtrid), DecisionTable::LoggedState::kUnfinished);
   EXPECT_EQ(table.EvidenceOf(GidAt(1, 5, 1)), "xid=1");
-  EXPECT_EQ(table.Look(GidAt(1, 5, 2).gtrid), DecisionTable::Word::kEnded);
+  EXPECT_EQ(table.LoggedStateOf(GidAt(1, 5, 2).gtrid), DecisionTable::LoggedState::kEnded);
   for (const Gid& gid : {GidAt(1, 5, 1), GidAt(1, 5, 2), GidAt(1, 5, 3, 3)}) {
     EXPECT_TRUE(table.ListsCommit(gid)) << ToString(gid);
   }
@@ -92,9 +92,10 @@ TEST(Restore, WhatWasDecidedStaysDecided) {
 
 TEST(Restore, WhatTheBackupDoesNotKnowNobodyCanTell) {
   DecisionTable table = RestoredFrom(Backup(), 2);
-  EXPECT_EQ(table.Look(GidAt(1, 5, 4).gtrid), DecisionTable::Word::kForgotten);
-  EXPECT_EQ(table.Look(GidAt(7, 5, 1).gtrid), DecisionTable::Word::kForgotten);
-  EXPECT_EQ(table.Look(GidAt(2, 5, 4).gtrid), DecisionTable::Word::kNoRecord) << "its own time";
+  EXPECT_EQ(table.LoggedStateOf(GidAt(1, 5, 4).gtrid), DecisionTable::LoggedState::kForgotten);
+  EXPECT_EQ(table.LoggedStateOf(GidAt(7, 5, 1).gtrid), DecisionTable::LoggedState::kForgotten);
+  EXPECT_EQ(table.LoggedStateOf(GidAt(2, 5, 4).gtrid), DecisionTable::LoggedState::kNoRecord)
+      << "its own time";
 }
 
 TEST(Restore, NothingIsDecidedUnderAnOlderIncarnation) {
@@ -108,9 +109,9 @@ TEST(Restore, NothingIsDecidedUnderAnOlderIncarnation) {
 TEST(Restore, WhatWasUnfinishedEndsUnderItsOwnIncarnation) {
   DecisionTable table = RestoredFrom(Backup(), 2);
   table.Apply(5, End{{GidAt(1, 5, 1).gtrid}});
-  EXPECT_EQ(table.Look(GidAt(1, 5, 1).gtrid), DecisionTable::Word::kEnded);
+  EXPECT_EQ(table.LoggedStateOf(GidAt(1, 5, 1).gtrid), DecisionTable::LoggedState::kEnded);
   EXPECT_TRUE(table.ListsCommit(GidAt(1, 5, 1)));
-  EXPECT_EQ(table.Look(GidAt(2, 5, 1).gtrid), DecisionTable::Word::kNoRecord);
+  EXPECT_EQ(table.LoggedStateOf(GidAt(2, 5, 1).gtrid), DecisionTable::LoggedState::kNoRecord);
 }
 
 TEST(Restore, ClientKeysAndHeuristicOutcomesStay) {
@@ -134,12 +135,12 @@ TEST(Restore, RetentionRunsOnForTheOlderIncarnation) {
   EXPECT_TRUE(table.ListsCommit(GidAt(1, 5, 2))) << "its mark is of the first tick";
   Ticks(table, 1);
   EXPECT_FALSE(table.ListsCommit(GidAt(1, 5, 2)));
-  EXPECT_EQ(table.Look(GidAt(1, 5, 2).gtrid), DecisionTable::Word::kForgotten);
+  EXPECT_EQ(table.LoggedStateOf(GidAt(1, 5, 2).gtrid), DecisionTable::LoggedState::kForgotten);
   EXPECT_TRUE(table.state().older.empty()) << "what is forgotten takes no room";
   // The unfinished one is kept by itself, and its end leaves nothing.
   EXPECT_TRUE(table.ListsCommit(GidAt(1, 5, 1)));
   table.Apply(9, End{{GidAt(1, 5, 1).gtrid}});
-  EXPECT_EQ(table.Look(GidAt(1, 5, 1).gtrid), DecisionTable::Word::kForgotten);
+  EXPECT_EQ(table.LoggedStateOf(GidAt(1, 5, 1).gtrid), DecisionTable::LoggedState::kForgotten);
 }
 
 TEST(Restore, SeveralInARowAddUp) {
@@ -164,7 +165,7 @@ TEST(Restore, TwiceFromOneBackupMakesTwoGroupsThatDisownEachOther) {
   DecisionTable a = RestoredFrom(Backup(), 2);
   DecisionTable b = RestoredFrom(Backup(), 3);
   a.Apply(2, Decide(GidAt(2, 2, 0)));
-  EXPECT_EQ(b.Look(GidAt(2, 2, 0).gtrid), DecisionTable::Word::kForgotten);
+  EXPECT_EQ(b.LoggedStateOf(GidAt(2, 2, 0).gtrid), DecisionTable::LoggedState::kForgotten);
   EXPECT_EQ(b.Apply(2, Decide(GidAt(2, 2, 0))), ApplyAnswer::kForeign);
 }
 

@@ -14,21 +14,21 @@ class AttendingClientsTest : public DriverTest {
   // Answers its connection.
   uint64_t Come(uint64_t client = kShop) {
     const uint64_t connection = driver_->NextConnection();
-    driver_->Post(ClientCame{.connection = connection, .client = client});
+    driver_->Post(ClientConnected{.connection = connection, .client = client});
     Pump();
     return connection;
   }
   void Go(uint64_t connection) {
-    driver_->Post(ClientWent{connection});
+    driver_->Post(ClientDisconnected{connection});
     Pump();
   }
   // As a call of Attend. The answer: why it ended.
   std::shared_ptr<std::optional<Refusal>> Attend(uint64_t client = kShop) {
     auto ended = std::make_shared<std::optional<Refusal>>();
-    driver_->Post(ClientCame{.connection = driver_->NextConnection(),
-                             .client = client,
-                             .kept = [this] { ++kept_; },
-                             .end = [ended](const Refusal& why) { *ended = why; }});
+    driver_->Post(ClientConnected{.connection = driver_->NextConnection(),
+                                  .client = client,
+                                  .kept = [this] { ++kept_; },
+                                  .end = [ended](const Refusal& why) { *ended = why; }});
     Pump();
     return ended;
   }
@@ -87,7 +87,7 @@ TEST_F(AttendingClientsTest, OneThatIsHandedOverIsStillMissed) {
   Boot();
   const Gid left = BeginBy();
   const uint64_t connection = Come();
-  driver_->Post(ClientCame{
+  driver_->Post(ClientConnected{
       .connection = connection, .client = kShop, .kept = [] {}, .end = [](const Refusal&) {}});
   Pump();
   Go(connection);

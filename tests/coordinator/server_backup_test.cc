@@ -109,7 +109,7 @@ TEST_F(BackupTest, WhatIsDoneInTheDatabasesIsOverInTheBackup) {
 
 TEST_F(BackupTest, ALogWithoutRoomForEndKeepsNoBackupBack) {
   auto backup = BackupBeforeEnd();
-  log_.DropHeld(txlog::Fate::kRefused);
+  log_.DropHeld(txlog::ProposalResult::kRefused);
   Pump();
   ASSERT_TRUE(backup.answered() && !backup.refused());
   EXPECT_EQ(backup->unfinished, 1u);

@@ -124,7 +124,7 @@ TEST_F(EvidenceTest, ALostJournalMayHaveKnownALaterAttempt) {
   sites_["giver-1"].facts = {{giver_, Fact::kCommitted}};
   sites_["taker-1"].new_journal = true;
   EXPECT_EQ(Advised().withheld, std::vector{taker_});
-  EXPECT_EQ(Plan(true)->branches.at(1).plan.act, Act::kNothing);
+  EXPECT_EQ(Plan(true)->branches.at(1).plan.act, ResolutionAction::kNothing);
 }
 
 TEST_F(EvidenceTest, AnAgentCountsBeforeTheCatalogHasStoredIt) {
@@ -157,18 +157,18 @@ TEST_F(EvidenceTest, AHostCrashLeavesACommitProvenAndARollbackUnprovable) {
   sites_["taker-1"].host_crashed = true;
   EXPECT_EQ(Advised().kind, Advice::Kind::kUnprovable);
   sites_["giver-1"].facts = {{giver_, Fact::kCommitted}};
-  EXPECT_EQ(Plan(true)->branches.at(1).plan.act, Act::kCommit);
+  EXPECT_EQ(Plan(true)->branches.at(1).plan.act, ResolutionAction::kCommit);
 }
 
 TEST_F(EvidenceTest, AReplacedAttemptIsNeverCommitted) {
   sites_["giver-1"].facts = {{giver_, Fact::kCommitted}};
-  EXPECT_EQ(Plan(true)->branches.at(1).plan.act, Act::kCommit);
+  EXPECT_EQ(Plan(true)->branches.at(1).plan.act, ResolutionAction::kCommit);
   Disconnect(*Join("taker-2", "taker").link);
-  EXPECT_EQ(Plan(true)->branches.at(1).plan.act, Act::kNothing);
+  EXPECT_EQ(Plan(true)->branches.at(1).plan.act, ResolutionAction::kNothing);
   Gid later = taker_;
   ++later.bqual.attempt;
   Join("taker-2", "taker").facts = {{later, Fact::kExists}};
-  EXPECT_EQ(Plan(true)->branches.at(1).plan.act, Act::kRollBack);
+  EXPECT_EQ(Plan(true)->branches.at(1).plan.act, ResolutionAction::kRollBack);
   EXPECT_EQ(Advised().replaced, std::vector{taker_});
 }
 

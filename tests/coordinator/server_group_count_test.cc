@@ -201,7 +201,7 @@ class HoldOfAllGroupsTest : public GroupCountTest {
   }
   // The groups from `from` on say so.
   void Tell(GroupNote::Kind kind, Term term = 2, uint32_t from = 1) {
-    const HoldId hold{.term = log_.term(), .number = 1};
+    const BarrierId hold{.term = log_.term(), .number = 1};
     for (uint32_t group = from; group < 4; ++group) {
       driver_->Post(NoteHeard{group, term, {.kind = kind, .hold = hold, .message = "too slow"}});
     }

@@ -236,7 +236,7 @@ TEST_F(InDoubtTest, APersonRollsAHazardBack) {
   Answer(*my_, {});
   ASSERT_TRUE(plan.answered() && !plan.refused());
   ASSERT_EQ(plan->branches.size(), 1u);
-  EXPECT_EQ(plan->branches[0].plan.act, Act::kRollBack);
+  EXPECT_EQ(plan->branches[0].plan.act, ResolutionAction::kRollBack);
   EXPECT_EQ(pg_->ToldToAbort(gid), 0u) << "it only says what it would do";
 
   auto done = Resolve(gid, plan->plan);

@@ -37,7 +37,7 @@ class JoinsTest : public DriverTest {
   }
   Pending<CommitAnswer> CommitWithOpenEndedJoin() {
     BeginWithBranch();
-    Post(ClientCame{.connection = 1, .client = kService});
+    Post(ClientConnected{.connection = 1, .client = kService});
     Start({.id = "a", .open_ended_client = kService});
     return Commit(gtrid_);
   }
@@ -144,7 +144,7 @@ TEST_F(JoinsTest, AnOpenEndedJoinOfAConnectedClientCountsAsFinished) {
 
 TEST_F(JoinsTest, AnOpenEndedJoinOfADeadClientAborts) {
   const auto commit = CommitWithOpenEndedJoin();
-  Post(ClientWent{1});
+  Post(ClientDisconnected{1});
   Pass(limits_.join_wait);
   EXPECT_EQ(AbortOf(commit).cause, AbortCause::kJoinUnfinished);
 }

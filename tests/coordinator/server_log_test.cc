@@ -117,8 +117,8 @@ TEST_F(LogTest, InDoubtIsSettledOnlyByWhatIsAppliedLater) {
   auto one = log_.held.front();
   log_.held.clear();
   Pair second = Propose(&aborted);
-  one.done(txlog::Fate::kInDoubt);
-  log_.DropHeld(txlog::Fate::kInDoubt);
+  one.done(txlog::ProposalResult::kInDoubt);
+  log_.DropHeld(txlog::ProposalResult::kInDoubt);
   Pump();
   EXPECT_FALSE(committed.answered());
   EXPECT_FALSE(aborted.answered());

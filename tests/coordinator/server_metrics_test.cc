@@ -171,7 +171,7 @@ TEST_F(DriverMetricsTest, TheLogsQueueIsWhatItHasNotAnswered) {
   CommitPair(BeginPair());
   EXPECT_EQ(Now().proposals_waiting.value(), 2);
   EXPECT_EQ(Now().live.value(), 2);
-  log_.DropHeld(txlog::Fate::kRefused);
+  log_.DropHeld(txlog::ProposalResult::kRefused);
   EXPECT_EQ(Now().proposals_waiting.value(), 1);
   log_.SayDurable();
   log_.ApplyHeld();

@@ -81,7 +81,7 @@ class RandomTest : public DriverTest {
       case 13:
         if (log_.held.empty()) break;
         if (Pick(8) == 0) {
-          log_.DropHeld(txlog::Fate::kRefused);
+          log_.DropHeld(txlog::ProposalResult::kRefused);
         } else {
           log_.SayDurable();
           Pump();
@@ -218,7 +218,7 @@ class RandomTest : public DriverTest {
     Pump();
     for (size_t i = 0; i < survive; ++i)
       log_.ApplyFromOther(late ? term + 1 : held[i].term, held[i].record);
-    for (auto& one : held) one.done(txlog::Fate::kInDoubt);
+    for (auto& one : held) one.done(txlog::ProposalResult::kInDoubt);
     log_.ApplyFromOther(term + 1);
     log_.Win(term + 2);
     Pump();

@@ -61,9 +61,12 @@ void Decide(const Case& one, DecisionTable* table) {
 uint64_t Remembered(const Case& one, const DecisionTable& table) {
   uint64_t remembered = 0;
   for (uint64_t i = 0; i < kOutcomes; ++i) {
-    remembered += table.Look(At(i * one.stride)) == DecisionTable::Word::kEnded ? 1 : 0;
+    remembered +=
+        table.LoggedStateOf(At(i * one.stride)) == DecisionTable::LoggedState::kEnded ? 1 : 0;
     if (one.stride == 1) continue;
-    remembered += table.Look(At(i * one.stride + 1)) == DecisionTable::Word::kNoRecord ? 0 : 1;
+    remembered +=
+        table.LoggedStateOf(At(i * one.stride + 1)) == DecisionTable::LoggedState::kNoRecord ? 0
+                                                                                             : 1;
   }
   return remembered;
 }

@@ -82,7 +82,7 @@ TEST_F(NewGroupTest, WhatIsOnRecordIsNotDrawnAgain) {
   log_.mode = FakeLog::Mode::kHold;
   Boot();
   log_.Lose(log_.term() + 1);
-  log_.DropHeld(txlog::Fate::kInDoubt);
+  log_.DropHeld(txlog::ProposalResult::kInDoubt);
   log_.ApplyFromOther(log_.term(),
                       codec_.Encode(GroupStart{
                           .cluster = "bank", .cluster_uuid = kUuid, .incarnation = kIncarnation}));

@@ -89,8 +89,9 @@ class StoppedNodeTest : public testing::Test {
     table.Restore(Restored().groups[0].proven.state);
     std::vector<uint64_t> committed;
     for (uint64_t seq = 0; seq < 10; ++seq) {
-      EXPECT_NE(table.Look(Id(seq)), DecisionTable::Word::kNoRecord);
-      if (table.Look(Id(seq)) != DecisionTable::Word::kForgotten) committed.push_back(seq);
+      EXPECT_NE(table.LoggedStateOf(Id(seq)), DecisionTable::LoggedState::kNoRecord);
+      if (table.LoggedStateOf(Id(seq)) != DecisionTable::LoggedState::kForgotten)
+        committed.push_back(seq);
     }
     return committed;
   }

@@ -86,7 +86,7 @@ TEST(TraceOf, WithoutACallerEachTransactionBeginsATraceOfItsOwn) {
         seen.insert(ToHex(trace->context.trace));
         seen.insert(ToHex(trace->context.span));
         for (uint64_t below = 0; below < 3; ++below) {
-          seen.insert(ToHex(SpanBelow(trace->context.span, below)));
+          seen.insert(ToHex(ChildSpanId(trace->context.span, below)));
         }
       }
     }

@@ -154,7 +154,7 @@ TEST(Wire, WhatAnAgentSaysArrives) {
       quorum::Outranked{.ballot = low, .by = high},
       quorum::Decided{quorum::Value::kAbort},
       quorum::Refused{},
-      quorum::NoWord{}};
+      quorum::VoteUnknown{}};
   for (const quorum::Answer& answer : answers) said.voter_replies.push_back({GidNumber(8), answer});
   v1::AgentMessage message;
   Add(said, &message);

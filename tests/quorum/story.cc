@@ -87,7 +87,7 @@ bool Story::Knows(const VoterHost& host) {
 void Story::Receive(size_t voter, size_t proposer, const Request& request) {
   VoterHost& host = voters_[voter];
   if (host.voter == nullptr) return;
-  Voter::Step step{.entry = std::nullopt, .answer = NoWord{}};
+  Voter::Step step{.entry = std::nullopt, .answer = VoteUnknown{}};
   if (Knows(host)) step = host.voter->Take(request);
   if (step.entry.has_value()) host.journal.push_back(*step.entry);
   host.held.push_back({host.journal.size(), [this, voter, proposer, answer = step.answer] {

@@ -41,7 +41,7 @@ struct Say {
   std::string operator()(const Outranked& a) const { return "outranked by " + Name(a.by); }
   std::string operator()(const Decided& a) const { return "decided " + Name(a.outcome); }
   std::string operator()(const Refused&) const { return "refused"; }
-  std::string operator()(const NoWord&) const { return "no word"; }
+  std::string operator()(const VoteUnknown&) const { return "no word"; }
 };
 
 std::string Name(const Entry& entry) {

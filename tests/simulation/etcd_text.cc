@@ -98,9 +98,9 @@ struct Writer {
     return text;
   }
   std::string operator()(const ProposalFates& a) const {
-    const char* fate = a.fate == txlog::Fate::kDurable   ? "durable"
-                       : a.fate == txlog::Fate::kRefused ? "refused"
-                                                         : "in doubt";
+    const char* fate = a.fate == txlog::ProposalResult::kDurable   ? "durable"
+                       : a.fate == txlog::ProposalResult::kRefused ? "refused"
+                                                                   : "in doubt";
     return fate + Ids(a.ids);
   }
   std::string operator()(const LeadershipChanged& a) const {
@@ -119,7 +119,7 @@ struct Writer {
   std::string operator()(const SnapshotTaken& a) const {
     return "snapshot taken " + std::to_string(a.index);
   }
-  std::string operator()(const Trouble& a) const {
+  std::string operator()(const HealthProblem& a) const {
     if (a.what.empty()) return "no trouble";
     return "trouble: " + a.what + (a.alarm.empty() ? "" : " [" + a.alarm + "]");
   }

@@ -44,7 +44,7 @@ class RaftChecker {
   void OnRestored(txlog::raft::NodeId node, const txlog::raft::SnapshotMeta& meta, uint64_t chain);
 
   void OnProposed(uint64_t id);
-  void OnFate(uint64_t id, txlog::Fate fate);
+  void OnFate(uint64_t id, txlog::ProposalResult fate);
   // Linearizable reads: all that was applied anywhere when the barrier came is applied at the node.
   void OnBarrier(uint64_t id);
   void OnReadReady(uint64_t id, txlog::Index applied);

@@ -12,6 +12,6 @@ std::string Text(const txlog::raft::Entry& entry);
 std::string Text(const txlog::raft::Config& config);
 std::string Text(const txlog::raft::Message& message);
 std::string Text(const txlog::raft::Action& action);
-std::string Text(txlog::Fate fate);
+std::string Text(txlog::ProposalResult fate);
 
 }  // namespace assent::simulation

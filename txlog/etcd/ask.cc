@@ -16,7 +16,7 @@ Status ToStatus(const grpc::Status& status, const std::string& address, bool as_
   const int code = status.error_code();
   const bool known = code > 0 && code <= static_cast<int>(Code::kUnauthenticated);
   return {known ? static_cast<Code>(code) : Code::kUnknown,
-          "etcd at " + address + ": " + InWords(Classify(status, as_user))};
+          "etcd at " + address + ": " + DescribeError(Classify(status, as_user))};
 }
 
 }  // namespace

@@ -239,7 +239,7 @@ Outcome Client::Failure(const grpc::Status& status, size_t endpoint) const {
 }
 
 LeaseAnswered Client::Refused(uint64_t request, const Outcome& outcome) const {
-  return {.request = request, .message = InWords(outcome), .alarm = AlarmOf(outcome)};
+  return {.request = request, .message = DescribeError(outcome), .alarm = AlarmOf(outcome)};
 }
 
 // At most one at a time; until it has succeeded, calls are answered as busy.
@@ -402,7 +402,7 @@ void Client::Watch(const StartWatch& action) {
   auto channel = endpoints_->Current(&which);
   auto call = std::make_unique<WatchCall>(*this, which, action);
   if (!endpoints_->Prepare(call->context, false)) {
-    return Post(WatchEnded{action.watch, InWords(NotLoggedIn())});
+    return Post(WatchEnded{action.watch, DescribeError(NotLoggedIn())});
   }
   // A member that is cut off from the others then ends it, instead of telling nothing.
   call->context.AddMetadata("hasleader", "true");

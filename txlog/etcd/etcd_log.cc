@@ -37,7 +37,7 @@ constexpr int kLooksBeforeBatch = 8;
 struct ProposalAsked {
   std::string record;
   Term term = 0;
-  std::function<void(Fate)> done;
+  std::function<void(ProposalResult)> done;
 };
 struct BarrierAsked {
   std::function<void(Status)> done;
@@ -94,8 +94,8 @@ class EtcdLog::Impl {
     if (lease_ != 0) {
       etcd::GiveUpLease(client, lease_);
     }
-    for (auto& [id, one] : proposals_) one.done(Fate::kInDoubt);
-    for (ProposalAsked& one : TakeBehindNext()) one.done(Fate::kInDoubt);
+    for (auto& [id, one] : proposals_) one.done(ProposalResult::kInDoubt);
+    for (ProposalAsked& one : TakeBehindNext()) one.done(ProposalResult::kInDoubt);
     for (auto& [id, done] : barriers_) done(Unavailable("the log has stopped"));
     for (auto& [id, done] : transfers_) done(Unavailable("the log has stopped"));
     presence_.Stop();
@@ -129,7 +129,7 @@ class EtcdLog::Impl {
     bool is_batch = false;
   };
   struct Asked {
-    std::function<void(Fate)> done;
+    std::function<void(ProposalResult)> done;
     uint64_t bytes = 0;
   };
 
@@ -256,7 +256,7 @@ class EtcdLog::Impl {
       forced.bytes += asked.mapped().bytes;
       asked.mapped().done(action.fate);
     }
-    if (options_.observer != nullptr && action.fate == Fate::kDurable) {
+    if (options_.observer != nullptr && action.fate == ProposalResult::kDurable) {
       options_.observer->OnForced(forced);
     }
   }
@@ -284,7 +284,7 @@ class EtcdLog::Impl {
     }
   }
   void Perform(etcd::SnapshotTaken& action) { LogInfo("log_snapshot", {{"index", action.index}}); }
-  void Perform(etcd::Trouble& action) {
+  void Perform(etcd::HealthProblem& action) {
     if (action.what.empty()) {
       LogInfo("etcd_fine", {{"endpoint", client_->endpoint()}});
     } else {
@@ -303,7 +303,7 @@ class EtcdLog::Impl {
 
   // Whatever waits, and whatever still comes.
   void AnswerDead() {
-    for (auto& [id, one] : std::exchange(proposals_, {})) one.done(Fate::kInDoubt);
+    for (auto& [id, one] : std::exchange(proposals_, {})) one.done(ProposalResult::kInDoubt);
     for (auto& [id, done] : std::exchange(barriers_, {})) done(Unavailable("the log has stopped"));
     for (auto& [id, done] : std::exchange(transfers_, {})) done(Unavailable("the log has stopped"));
   }
@@ -352,7 +352,7 @@ class EtcdLog::Impl {
   HelpedInbox<Input> inbox_{kInboxBound};
   mutable Mutex mutex_;
   std::vector<ProposalAsked> behind_next_ GUARDED_BY(mutex_);
-  etcd::Trouble trouble_ GUARDED_BY(mutex_);
+  etcd::HealthProblem trouble_ GUARDED_BY(mutex_);
   std::atomic<Duration::rep> lease_until_{0};  // 0: there is none.
 
   // Of the one who handles.
@@ -432,10 +432,11 @@ uint64_t EtcdLog::id() const { return impl_->id(); }
 EtcdHealth EtcdLog::health() const { return impl_->health(); }
 void EtcdLog::Renew(std::string password) { impl_->Renew(std::move(password)); }
 
-void EtcdLog::Propose(std::string record, Term term, std::function<void(Fate)> done) {
+void EtcdLog::Propose(std::string record, Term term, std::function<void(ProposalResult)> done) {
   impl_->Post(ProposalAsked{std::move(record), term, std::move(done)});
 }
-void EtcdLog::ProposeWithNext(std::string record, Term term, std::function<void(Fate)> done) {
+void EtcdLog::ProposeWithNext(std::string record, Term term,
+                              std::function<void(ProposalResult)> done) {
   impl_->PutBehindNext({std::move(record), term, std::move(done)});
 }
 void EtcdLog::ReadBarrier(std::function<void(Status)> done) {

@@ -92,8 +92,9 @@ class EtcdLog final : public DecisionLog {
   // As etcd::Endpoints::Renew. Any thread.
   void Renew(std::string password);
 
-  void Propose(std::string record, Term term, std::function<void(Fate)> done) override;
-  void ProposeWithNext(std::string record, Term term, std::function<void(Fate)> done) override;
+  void Propose(std::string record, Term term, std::function<void(ProposalResult)> done) override;
+  void ProposeWithNext(std::string record, Term term,
+                       std::function<void(ProposalResult)> done) override;
   void ReadBarrier(std::function<void(Status)> done) override;
   // Only a leader's is kept.
   void SaveSnapshot(Index index, std::string state) override;

@@ -50,7 +50,7 @@ struct Apply {
 };
 
 struct ProposalFates {
-  Fate fate = Fate::kRefused;
+  ProposalResult fate = ProposalResult::kRefused;
   std::vector<uint64_t> ids;
 };
 

@@ -56,7 +56,7 @@ void Raft::Core::On(Start& event) {
     log_.Append(std::move(entry));
   }
   if (event.entries.empty() || log_.last_index() == snapshot_.index) cut_next_ = true;
-  bytes_behind_snapshot_ = unapplied_bytes_;
+  bytes_since_snapshot_ = unapplied_bytes_;
   forced_ = log_.last_index();
   ResetElectionTimer();
   Do(MembersChanged{config()});
@@ -110,7 +110,7 @@ void Raft::Core::AppendToLog(std::vector<Entry> entries, bool truncate) {
   for (const Entry& entry : entries) {
     const uint64_t cost = LogView::Cost(entry);
     unapplied_bytes_ += cost;
-    bytes_behind_snapshot_ += cost;
+    bytes_since_snapshot_ += cost;
     const size_t configs = configs_.size();
     NoteConfig(entry);
     if (configs_.size() > configs) Do(MembersChanged{config()});
@@ -129,7 +129,7 @@ void Raft::Core::CutLog(Index last_kept) {
   }
   const uint64_t dropped = log_.TruncateAfter(last_kept);
   unapplied_bytes_ -= dropped;
-  bytes_behind_snapshot_ -= std::min(bytes_behind_snapshot_, dropped);
+  bytes_since_snapshot_ -= std::min(bytes_since_snapshot_, dropped);
   forced_ = std::min(forced_, last_kept);
   received_ = std::min(received_, last_kept);
   for (Write& write : writes_) write.last = std::min(write.last, last_kept);
@@ -162,7 +162,7 @@ void Raft::Core::On(Forced& event) {
   ForceUpTo(event.write);
   if (role_ == Role::kCandidate && hard_forced_ == hard_state_) CountVote(options_.id, true);
   if (role_ == Role::kLeader) CountMatches();
-  HandOver();
+  ApplyCommitted();
 }
 
 void Raft::Core::On(DiskFull& event) {
@@ -197,10 +197,10 @@ void Raft::Core::On(DiskFine&) {
 void Raft::Core::AdvanceCommit(Index index) {
   if (index <= commit_) return;
   commit_ = index;
-  HandOver();
+  ApplyCommitted();
 }
 
-void Raft::Core::HandOver() {
+void Raft::Core::ApplyCommitted() {
   // Apply only locally fsynced entries, so that a snapshot is never ahead of this node's log.
   const Index limit = std::min({commit_, forced_, log_.last_index()});
   Apply apply;
@@ -230,11 +230,11 @@ void Raft::Core::On(Applied& event) {
     applying_bytes_ -= applying_.front().bytes;
     applying_.pop_front();
   }
-  HandOver();
+  ApplyCommitted();
 }
 
 void Raft::Core::AskForSnapshot() {
-  if (snapshot_wanted_ || bytes_behind_snapshot_ < wanted_at_bytes_) return;
+  if (snapshot_wanted_ || bytes_since_snapshot_ < wanted_at_bytes_) return;
   snapshot_wanted_ = true;
   Do(SnapshotWanted{});
 }
@@ -261,7 +261,7 @@ void Raft::Core::On(Propose& event) {
                        .type = EntryType::kRecord,
                        .payload = std::make_shared<const std::string>(std::move(proposal.record))});
   }
-  if (!refused.empty()) Do(ProposalFates{Fate::kRefused, std::move(refused)});
+  if (!refused.empty()) Do(ProposalFates{ProposalResult::kRefused, std::move(refused)});
   if (entries.empty()) return;
   AppendToLog(std::move(entries), false);
   FeedAll();

@@ -91,7 +91,7 @@ class Raft::Core {
   void CutLog(Index last_kept);
   void NoteConfig(const Entry& entry);
   void AdvanceCommit(Index index);
-  void HandOver();
+  void ApplyCommitted();
   void AskForSnapshot();
   void ReleaseReads();
   const Config& config() const { return configs_.back().config; }
@@ -179,7 +179,7 @@ class Raft::Core {
   uint64_t unapplied_bytes_ = 0;
   std::vector<ConfigAt> configs_ = {ConfigAt{}};  // The first one applies at the log's base.
   SnapshotMeta snapshot_;
-  uint64_t bytes_behind_snapshot_ = 0;
+  uint64_t bytes_since_snapshot_ = 0;
   bool snapshot_wanted_ = false;
   uint64_t wanted_at_bytes_ = 0;
 

@@ -172,7 +172,7 @@ void Raft::Core::SettleCommitted() {
     uncommitted_bytes_ -= pending_.front().cost;
     pending_.pop_front();
   }
-  if (!durable.empty()) Do(ProposalFates{Fate::kDurable, std::move(durable)});
+  if (!durable.empty()) Do(ProposalFates{ProposalResult::kDurable, std::move(durable)});
   while (!changes_.empty() && changes_.front().index <= commit_) {
     Do(MembershipAnswered{changes_.front().id, MembershipAnswer::kDone});
     changes_.pop_front();

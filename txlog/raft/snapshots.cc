@@ -23,7 +23,7 @@ void Raft::Core::On(SnapshotSaved& event) {
   snapshot_wanted_ = false;
   if (!event.ok) {
     // The log still has all entries. Delay the next request, since the disk is probably full.
-    wanted_at_bytes_ = bytes_behind_snapshot_ + options_.snapshot_after_bytes / 4;
+    wanted_at_bytes_ = bytes_since_snapshot_ + options_.snapshot_after_bytes / 4;
     return;
   }
   if (event.index <= snapshot_.index) return;
@@ -39,9 +39,9 @@ void Raft::Core::On(SnapshotSaved& event) {
   wanted_at_bytes_ = options_.snapshot_after_bytes;
   // Entries that were appended meanwhile and are already evicted are not counted, so the next
   // snapshot is requested slightly late.
-  bytes_behind_snapshot_ = 0;
+  bytes_since_snapshot_ = 0;
   for (Index i = std::max(log_.cached_from(), snapshot_.index + 1); i <= log_.last_index(); ++i) {
-    bytes_behind_snapshot_ += LogView::Cost(log_.At(i));
+    bytes_since_snapshot_ += LogView::Cost(log_.At(i));
   }
   Do(Compact{snapshot_.index, snapshot_.term});
 }
@@ -167,7 +167,7 @@ void Raft::Core::On(SnapshotStaged& event) {
     for (Index i = meta.index + 1; i <= log_.last_index(); ++i) {
       unapplied += LogView::Cost(log_.At(i));
     }
-    unapplied_bytes_ = bytes_behind_snapshot_ = unapplied;
+    unapplied_bytes_ = bytes_since_snapshot_ = unapplied;
     std::vector<ConfigAt> tail = {{meta.index, meta.config}};
     for (ConfigAt& c : configs_) {
       if (c.index > meta.index) tail.push_back(std::move(c));
@@ -175,7 +175,7 @@ void Raft::Core::On(SnapshotStaged& event) {
     configs_ = std::move(tail);
     log_.Compact(meta.index);
   } else {
-    unapplied_bytes_ = bytes_behind_snapshot_ = 0;
+    unapplied_bytes_ = bytes_since_snapshot_ = 0;
     configs_ = {{meta.index, meta.config}};
     log_.Reset(meta.index, meta.term);
     // Only the committed entries on disk are known to agree with the snapshot. No others may be

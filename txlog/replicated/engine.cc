@@ -192,11 +192,11 @@ void ReplicatedEngine::Handle(std::vector<EngineInput> inputs) {
 
 void ReplicatedEngine::On(ProposalAsked& input) {
   if (input.record.empty() || input.record.size() > kRecordBytesMax) {
-    input.done(Fate::kRefused);
+    input.done(ProposalResult::kRefused);
     return;
   }
   if (dead_.load()) {
-    input.done(Fate::kInDoubt);
+    input.done(ProposalResult::kInDoubt);
     return;
   }
   if (gathered_.term != input.term) ProposeGathered();
@@ -450,7 +450,7 @@ void ReplicatedEngine::Die(const Status& status) {
 void ReplicatedEngine::Close() {
   if (std::exchange(closed_, true)) return;
   const Status stopped = Unavailable("the log has stopped");
-  for (auto& [id, done] : std::exchange(proposals_, {})) done(Fate::kInDoubt);
+  for (auto& [id, done] : std::exchange(proposals_, {})) done(ProposalResult::kInDoubt);
   for (auto& [id, done] : std::exchange(barriers_, {})) done(stopped);
   for (auto& [id, change] : std::exchange(changes_, {})) {
     change.done(ToStatus(raft::MembershipAnswer::kInDoubt, change.change));

@@ -41,7 +41,7 @@ class PeerLinks {
 struct ProposalAsked {
   std::string record;
   Term term = 0;
-  std::function<void(Fate)> done;
+  std::function<void(ProposalResult)> done;
 };
 struct BarrierAsked {
   std::function<void(Status)> done;
@@ -199,7 +199,7 @@ class ReplicatedEngine {
   // Proposals of this Handle that are not stepped yet, all meant for one term.
   raft::Propose gathered_;
   uint64_t next_id_ = 1;
-  std::unordered_map<uint64_t, std::function<void(Fate)>> proposals_;
+  std::unordered_map<uint64_t, std::function<void(ProposalResult)>> proposals_;
   std::unordered_map<uint64_t, std::function<void(Status)>> barriers_;
   std::unordered_map<uint64_t, ChangeAsked> changes_;
   std::unordered_map<uint64_t, TransferAsked> transfers_;

@@ -111,7 +111,7 @@ class ReplicatedLog::Impl final : public PeerLinks, public TransportHandler {
     spares_.reset();
     slow_.reset();
     if (engine_ != nullptr) engine_->Close();
-    for (ProposalAsked& proposal : TakeBehindNext()) proposal.done(Fate::kInDoubt);
+    for (ProposalAsked& proposal : TakeBehindNext()) proposal.done(ProposalResult::kInDoubt);
   }
 
   void Post(EngineInput input) {
@@ -431,11 +431,13 @@ uint16_t ReplicatedLog::port() const {
   return impl_->transport() == nullptr ? 0 : impl_->transport()->port();
 }
 
-void ReplicatedLog::Propose(std::string record, Term term, std::function<void(Fate)> done) {
+void ReplicatedLog::Propose(std::string record, Term term,
+                            std::function<void(ProposalResult)> done) {
   impl_->Post(ProposalAsked{std::move(record), term, std::move(done)});
 }
 
-void ReplicatedLog::ProposeWithNext(std::string record, Term term, std::function<void(Fate)> done) {
+void ReplicatedLog::ProposeWithNext(std::string record, Term term,
+                                    std::function<void(ProposalResult)> done) {
   impl_->PutBehindNext(ProposalAsked{std::move(record), term, std::move(done)});
 }
 

@@ -78,8 +78,9 @@ class ReplicatedLog final : public DecisionLog {
   // Where it listens for peers; 0 without a transport of its own.
   uint16_t port() const;
 
-  void Propose(std::string record, Term term, std::function<void(Fate)> done) override;
-  void ProposeWithNext(std::string record, Term term, std::function<void(Fate)> done) override;
+  void Propose(std::string record, Term term, std::function<void(ProposalResult)> done) override;
+  void ProposeWithNext(std::string record, Term term,
+                       std::function<void(ProposalResult)> done) override;
   void ReadBarrier(std::function<void(Status)> done) override;
   void SaveSnapshot(Index index, std::string state) override;
   void SaveLargeSnapshot(Index index, const std::function<std::string()>& encode) override;

@@ -14,23 +14,23 @@ grpc::ServerWriteReactor<v1::AttendReply>* AttendStream::Start(Drivers& drivers,
   // One driver answers the call and ends it on losing leadership. The rest only track the client.
   for (Driver* other : drivers.all()) {
     if (other == &driver) continue;
-    other->Post(ClientCame{.connection = stream->number_, .client = client});
+    other->Post(ClientConnected{.connection = stream->number_, .client = client});
   }
   stream->AttendAt(driver, client);
   return stream.get();
 }
 
 void AttendStream::AttendAt(Driver& driver, uint64_t client) {
-  const bool taken = driver.Post(
-      ClientCame{.connection = number_,
-                 .client = client,
-                 .kept = [stream = shared_from_this()] { stream->SayKept(); },
-                 .end = [stream = shared_from_this(), &driver,
-                         client](const Refusal& why) { stream->Dismissed(driver, client, why); }});
+  const bool taken = driver.Post(ClientConnected{
+      .connection = number_,
+      .client = client,
+      .kept = [stream = shared_from_this()] { stream->SayKept(); },
+      .end = [stream = shared_from_this(), &driver,
+              client](const Refusal& why) { stream->NoteClosedByServer(driver, client, why); }});
   if (!taken) End(ToGrpc(EntryPoint::NotQueued(driver)));
 }
 
-void AttendStream::Dismissed(const Driver& by, uint64_t client, const Refusal& why) {
+void AttendStream::NoteClosedByServer(const Driver& by, uint64_t client, const Refusal& why) {
   bool may_move = false;
   {
     MutexLock lock(mutex_);
@@ -66,7 +66,7 @@ void AttendStream::End(const grpc::Status& status) {
 void AttendStream::OnDone() {
   // May be the last reference, if the driver has released its own.
   const std::shared_ptr<AttendStream> self = std::move(self_);
-  drivers_.Went(number_);
+  drivers_.NoteDisconnected(number_);
 }
 
 }  // namespace assent::coordinator

@@ -27,7 +27,7 @@ class AttendStream final : public grpc::ServerWriteReactor<v1::AttendReply>,
 
   void AttendAt(Driver& driver, uint64_t client);
   // `by` has lost leadership. Another driver of this node may still lead.
-  void Dismissed(const Driver& by, uint64_t client, const Refusal& why) EXCLUDES(mutex_);
+  void NoteClosedByServer(const Driver& by, uint64_t client, const Refusal& why) EXCLUDES(mutex_);
   void SayKept() EXCLUDES(mutex_);
   void OnWriteDone(bool ok) override EXCLUDES(mutex_);
   void OnCancel() override { End(grpc::Status::CANCELLED); }

@@ -11,13 +11,13 @@ namespace assent::coordinator {
 void Conversation::Introduce(uint64_t client) {
   if (client == 0 || connection_ != 0 || !PermitFor("Attend").AlsoAllows(*identity_)) return;
   connection_ = entry_.drivers().first().NextConnection();
-  entry_.drivers().Came(connection_, client);
+  entry_.drivers().NoteConnected(connection_, client);
 }
 
 void Conversation::Leave() {
   if (lock_caller_ != 0)
     entry_.drivers().first().Post(LockCallerGone{std::exchange(lock_caller_, 0)});
-  if (connection_ != 0) entry_.drivers().Went(std::exchange(connection_, 0));
+  if (connection_ != 0) entry_.drivers().NoteDisconnected(std::exchange(connection_, 0));
 }
 
 void Conversation::Read(const v1::ClientCall& call) {

@@ -61,7 +61,7 @@ class Conversation : public Caller, public std::enable_shared_from_this<Conversa
   const EntryPoint& entry_;
   const std::string client_;
   const access::IdentityPtr identity_;
-  uint64_t connection_ = 0;   // See ClientCame. 0 before Introduce.
+  uint64_t connection_ = 0;   // See ClientConnected. 0 before Introduce.
   uint64_t lock_caller_ = 0;  // As in LockCallerGone; 0: no lock was requested.
   std::vector<Batch> batches_;
   std::atomic<bool> flush_due_ = false;  // A driver will call Flush.

@@ -136,7 +136,7 @@ class EntryPoint {
     return Route(caller, call.begin);
   }
   Result<Driver*> Route(const Caller&, ReportCall& call) const { return &drivers_.Divide(call); }
-  Result<Driver*> Route(const Caller&, ClientCame&) const { return &drivers_.ForBegin(""); }
+  Result<Driver*> Route(const Caller&, ClientConnected&) const { return &drivers_.ForBegin(""); }
   Result<Driver*> Route(const Caller& caller, InDoubtCall& call) const {
     return call.gtrid ? &drivers_.Of(*call.gtrid) : DriverFor(caller, Scope::kNamedGroup);
   }

@@ -162,7 +162,7 @@ void GrpcServices::Register(grpc::ServerBuilder& builder, rpc::CheckedServices& 
                          &Tx::AwaitJoin, &Tx::AddBranch, &Tx::Get, &Tx::ReportFinished, &Tx::List,
                          &Tx::ListPast);
   transactions->AddStream<v1::AttendRequest, v1::AttendReply>(
-      [this](GrpcContext&, const Admitted<ClientCame>& admitted) {
+      [this](GrpcContext&, const Admitted<ClientConnected>& admitted) {
         return AttendStream::Start(entry_.drivers(), admitted.driver, admitted.call.client);
       });
   // Converse receives its messages encoded, so that their lists are counted before decoding.

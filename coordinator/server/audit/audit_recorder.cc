@@ -120,7 +120,7 @@ void AuditRecorder::Enqueue(Waiting waiting) {
 }
 
 void AuditRecorder::ProposeFirst() {
-  const OperatorActs& known = node_.table().state().acts;
+  const AuditState& known = node_.table().state().acts;
   acts::Act& act = waiting_.front().act;
   act.number = known.next_number();
   if (act.ends == 0 && !act.result.empty()) act.ends = act.number;
@@ -147,13 +147,13 @@ void AuditRecorder::Refused(const std::string& chain) {
        0);
 }
 
-void AuditRecorder::LeadLost(const Refusal& why) {
+void AuditRecorder::OnLeadershipLost(const Refusal& why) {
   under_way_.clear();
   for (const Waiting& waiting : std::exchange(waiting_, {})) waiting.then(why, 0);
 }
 
 void AuditRecorder::Show(ActsCall& call) const {
-  const OperatorActs& acts = node_.table().state().acts;
+  const AuditState& acts = node_.table().state().acts;
   ActsAnswer answer{.audit = node_.KeepsActs(), .before = acts.before};
   for (auto act = acts.kept.rbegin(); act != acts.kept.rend(); ++act) {
     if (call.before != 0 && act->number >= call.before) continue;

@@ -66,7 +66,7 @@ class AuditRecorder {
 
   // ---- The log ----
   void Applied(const acts::Act& act);
-  void LeadLost(const Refusal& why);
+  void OnLeadershipLost(const Refusal& why);
 
  private:
   struct Waiting {

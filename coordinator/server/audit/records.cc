@@ -16,7 +16,7 @@ void WriteActs(const DecisionTable::State& state, v1::TableSnapshot* to) {
   to->set_acts_before(state.acts.before);
   for (const auto& [resource, act] : state.acts.paused) acts::Fill(act, to->add_pauses());
   for (const auto& [gtrid, resolutions] : state.acts.resolved) {
-    for (const OperatorActs::Resolution& resolution : resolutions) {
+    for (const AuditState::Resolution& resolution : resolutions) {
       v1::Resolution* one = to->add_resolutions();
       one->set_gtrid(gtrid);
       one->set_act(resolution.number);
@@ -25,7 +25,7 @@ void WriteActs(const DecisionTable::State& state, v1::TableSnapshot* to) {
   }
 }
 
-Status ReadActs(const v1::TableSnapshot& from, OperatorActs* to) {
+Status ReadActs(const v1::TableSnapshot& from, AuditState* to) {
   for (const v1::OperatorAct& one : from.acts()) {
     Result<acts::Act> act = acts::Read(one);
     if (!act.ok()) return act.status();

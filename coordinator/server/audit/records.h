@@ -9,6 +9,6 @@ namespace assent::coordinator {
 
 void Write(const acts::Act& record, v1::LogRecord* to);
 void WriteActs(const DecisionTable::State& state, v1::TableSnapshot* to);
-Status ReadActs(const v1::TableSnapshot& from, OperatorActs* to);
+Status ReadActs(const v1::TableSnapshot& from, AuditState* to);
 
 }  // namespace assent::coordinator

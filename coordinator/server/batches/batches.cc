@@ -29,11 +29,11 @@ void Batches::Run(BatchCall& call) {
   auto* begun = std::get_if<BeginAnswer>(&answer);
   if (begun == nullptr) return call.reply(std::get<Refusal>(std::move(answer)));
   if (!begun->committed_before) return Start(call, std::move(*begun), bytes);
-  call.reply(BatchAnswer{
-      .gtrid = begun->gtrid,
-      .commit = {.outcome = Outcome::kCommitted,
-                 .applied = node_.table().Look(begun->gtrid) == DecisionTable::Word::kEnded},
-      .committed_before = true});
+  call.reply(BatchAnswer{.gtrid = begun->gtrid,
+                         .commit = {.outcome = Outcome::kCommitted,
+                                    .applied = node_.table().LoggedStateOf(begun->gtrid) ==
+                                               DecisionTable::LoggedState::kEnded},
+                         .committed_before = true});
 }
 
 void Batches::Start(BatchCall& call, BeginAnswer begun, size_t bytes) {
@@ -174,7 +174,7 @@ void Batches::LinkClosed(LinkId link) {
                   .failure = {.message = "the agent disconnected while it ran the statements"}});
 }
 
-void Batches::LeadLost(const Refusal& why) {
+void Batches::OnLeadershipLost(const Refusal& why) {
   while (!running_.empty()) Remove(Gtrid(running_.begin()->first)).call.reply(why);
 }
 

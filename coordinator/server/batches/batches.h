@@ -27,7 +27,7 @@ class Batches {
   // Whether its statements are still running. No other caller may commit it then.
   bool Runs(const Gtrid& gtrid) const { return running_.contains(gtrid); }
   void LinkClosed(LinkId link);
-  void LeadLost(const Refusal& why);
+  void OnLeadershipLost(const Refusal& why);
 
  private:
   // A batch for which Commit has not been called.

@@ -74,7 +74,7 @@ void GroupCount::Refused() {
       Refusal{Unavailable("the log refused the record, and nothing was done: retry")});
 }
 
-void GroupCount::LeadLost(const Refusal& why) {
+void GroupCount::OnLeadershipLost(const Refusal& why) {
   if (waiting_) std::exchange(waiting_, nullptr)(why);
 }
 

@@ -38,7 +38,7 @@ class GroupCount {
 
   // ---- The log ----
   void Applied();
-  void LeadLost(const Refusal& why);
+  void OnLeadershipLost(const Refusal& why);
 
  private:
   std::optional<Refusal> WhyNot(const SetGroupsCall& call) const;

@@ -65,7 +65,7 @@ void Handover::Answered(const Status& status) {
   transfer_.reset();
 }
 
-void Handover::LeadLost() {
+void Handover::OnLeadershipLost() {
   if (!transfer_ || transfer_->asked) return;  // The log answers.
   Answered(
       Unavailable("this coordinator lost leadership before the transfer: assentctl member list "

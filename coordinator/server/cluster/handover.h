@@ -22,7 +22,7 @@ class Handover {
   // Starts the transfer once no transaction is live or the drain times out.
   void GoOn(bool in_time);
   void Answered(const Status& status);
-  void LeadLost();
+  void OnLeadershipLost();
 
  private:
   struct Transfer {

@@ -129,19 +129,19 @@ void Driver::ShutDown() {
   read_barriers_.Stop(stopping);
   guards_.GiveUpAll();
   live_.Destroy(stopping);
-  joins_.LeadLost(stopping);
+  joins_.OnLeadershipLost(stopping);
   outcome_waits_.RefuseAll(stopping);
-  batches_.LeadLost(stopping);
+  batches_.OnLeadershipLost(stopping);
   clients_.Dismiss(stopping);
-  locks_.LeadLost(stopping);
+  locks_.OnLeadershipLost(stopping);
   finishing_.AnswerAllWaiters();
   recorded_.AnswerForgetters(stopping);
-  groups_.LeadLost(stopping);
+  groups_.OnLeadershipLost(stopping);
   catalog_.Fail(stopping);
   history_commands_.Fail(stopping);
   histories_.Stop();
   policy_.Fail(stopping);
-  audit_.LeadLost(stopping);
+  audit_.OnLeadershipLost(stopping);
   backups_.AnswerWaiting(stopping);
   node_.agents().CloseAll(Unavailable("this coordinator is stopping"));
   inspections_.GiveUpAll();
@@ -149,7 +149,7 @@ void Driver::ShutDown() {
   outbox_.GiveUpAll();
   resolutions_.GiveUpAll();
   queries_.GiveUpAll();
-  audit_.LeadLost(stopping);  // Entries begun by the calls above.
+  audit_.OnLeadershipLost(stopping);  // Entries begun by the calls above.
   PublishGauges();
   Flush();
 }
@@ -294,7 +294,7 @@ void Driver::On(ReportCall& call) {
   }
   NoteReports(call.gids);
   for (const Gtrid& gtrid : call.unused) live_.TakeBack(gtrid);
-  if (call.leaving != 0) clients_.SaidGoodbye(call.leaving);
+  if (call.leaving != 0) clients_.NoteCleanShutdown(call.leaving);
   call.reply(ReportAnswer{});
 }
 

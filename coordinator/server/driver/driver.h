@@ -80,7 +80,7 @@ class Driver final : public txlog::Listener {
   size_t TryPostAll(std::vector<DriverEvent> events) {
     return inbox_.TryPostAll(std::move(events));
   }
-  // For ClientCame.
+  // For ClientConnected.
   uint64_t NextConnection() { return ++connections_; }
   // Makes Run return after the queued events are handled. Waiting clients receive UNAVAILABLE and
   // links are closed.
@@ -132,8 +132,8 @@ class Driver final : public txlog::Listener {
   void CommitLive(CommitCall& call);
   void BeginNext(CommitCall& call);
   void On(ReportCall& call);
-  void On(ClientCame& event) { clients_.Take(event); }
-  void On(ClientWent& event) { clients_.Take(event); }
+  void On(ClientConnected& event) { clients_.Take(event); }
+  void On(ClientDisconnected& event) { clients_.Take(event); }
   void On(RollbackCall& call);
   void On(StartJoinCall& call) { joins_.Start(call); }
   void On(FinishJoinCall& call);

@@ -144,7 +144,7 @@ const LeftKeys* Drivers::KeysLeftIn(uint32_t group) const {
 void Drivers::Add(uint32_t group, Driver& driver) {
   MutexLock lock(mutex_);
   for (const auto& [connection, client] : clients_) {
-    driver.PostAndWake(ClientCame{.connection = connection, .client = client});
+    driver.PostAndWake(ClientConnected{.connection = connection, .client = client});
   }
   drivers_.at(group).store(&driver, std::memory_order_release);
 }
@@ -159,22 +159,22 @@ std::set<uint64_t> Drivers::Unreached() {
   return unreached_;
 }
 
-void Drivers::Came(uint64_t connection, uint64_t client) {
+void Drivers::NoteConnected(uint64_t connection, uint64_t client) {
   MutexLock lock(mutex_);
   clients_.emplace(connection, client);
   // Includes groups that are open but not yet in all().
   for (uint32_t group = 0; group < kGroupsMax; ++group) {
     Driver* driver = Find(group);
     if (driver == nullptr) continue;
-    driver->PostAndWake(ClientCame{.connection = connection, .client = client});
+    driver->PostAndWake(ClientConnected{.connection = connection, .client = client});
   }
 }
 
-void Drivers::Went(uint64_t connection) {
+void Drivers::NoteDisconnected(uint64_t connection) {
   MutexLock lock(mutex_);
   clients_.erase(connection);
   for (uint32_t group = 0; group < kGroupsMax; ++group) {
-    if (Driver* driver = Find(group)) driver->PostAndWake(ClientWent{connection});
+    if (Driver* driver = Find(group)) driver->PostAndWake(ClientDisconnected{connection});
   }
 }
 

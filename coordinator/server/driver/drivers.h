@@ -58,8 +58,8 @@ class Drivers final : public OtherGroups {
   // Splits a report that has no `reply` yet among the groups. Returns the driver that replies.
   Driver& Divide(ReportCall& call) const;
 
-  void Came(uint64_t connection, uint64_t client) EXCLUDES(mutex_);
-  void Went(uint64_t connection) EXCLUDES(mutex_);
+  void NoteConnected(uint64_t connection, uint64_t client) EXCLUDES(mutex_);
+  void NoteDisconnected(uint64_t connection) EXCLUDES(mutex_);
 
   // The nodes that agents or clients seem unable to reach. Balancing gives them no leadership.
   void SetUnreached(std::set<uint64_t> nodes) EXCLUDES(mutex_);

@@ -51,8 +51,8 @@ struct PostedTask {
 
 using DriverEvent = std::variant<
     // transactions, joins, batches
-    BeginCall, CommitCall, ReportCall, RollbackCall, GetCall, ListCall, PastCall, ClientCame,
-    ClientWent, StartJoinCall, FinishJoinCall, AwaitJoinCall, AddBranchCall, BatchCall,
+    BeginCall, CommitCall, ReportCall, RollbackCall, GetCall, ListCall, PastCall, ClientConnected,
+    ClientDisconnected, StartJoinCall, FinishJoinCall, AwaitJoinCall, AddBranchCall, BatchCall,
     // locks
     AcquireLockCall, ReleaseLockCall, RenewLeaseCall, CheckLockCall, WatchLockCall, ListLocksCall,
     LockCallerGone,

@@ -113,9 +113,9 @@ Status LogFollower::AfterApply(const Decision& record, ApplyAnswer answer) {
 
 Status LogFollower::AfterApply(const End& record, ApplyAnswer) {
   for (const Gtrid& gtrid : record.gtrids) {
-    const DecisionTable::Word word = node_.table().Look(gtrid);
-    const bool open =
-        word == DecisionTable::Word::kUnfinished || word == DecisionTable::Word::kBegun;
+    const DecisionTable::LoggedState word = node_.table().LoggedStateOf(gtrid);
+    const bool open = word == DecisionTable::LoggedState::kUnfinished ||
+                      word == DecisionTable::LoggedState::kBegun;
     if (!open) parts_.finishing.Drop(gtrid);
     parts_.locks.TransactionEnded(gtrid);
   }
@@ -289,21 +289,21 @@ void LogFollower::LoseLeadership() {
         "this coordinator lost leadership: retry with the same gtrid at the new leader")));
   }
   parts_.finishing.Destroy();
-  parts_.absent.LeadLost();
+  parts_.absent.OnLeadershipLost();
   const Refusal lost =
       node_.NotLeader(Unavailable("this coordinator lost leadership: retry at the new leader"));
   parts_.backups.AnswerWaiting(lost);
-  parts_.handover.LeadLost();
+  parts_.handover.OnLeadershipLost();
   parts_.recorded.AnswerForgetters(lost);
-  parts_.groups.LeadLost(lost);
+  parts_.groups.OnLeadershipLost(lost);
   parts_.catalog.Fail(lost);
   parts_.history_commands.Fail(lost);
   parts_.policy.Fail(lost);
-  parts_.acts.LeadLost(lost);
+  parts_.acts.OnLeadershipLost(lost);
   parts_.clients.Dismiss(lost);
-  parts_.joins.LeadLost(lost);
-  parts_.batches.LeadLost(lost);
-  parts_.locks.LeadLost(lost);
+  parts_.joins.OnLeadershipLost(lost);
+  parts_.batches.OnLeadershipLost(lost);
+  parts_.locks.OnLeadershipLost(lost);
 }
 
 // This term's no-op entry is applied, so the table has every decision of older terms; no other can
@@ -330,9 +330,9 @@ Status LogFollower::BecomeReady() {
     parts_.finishing.Begin(entry, std::nullopt);
   }
   for (const auto& [gtrid, begun] : node_.table().state().begun) parts_.live.Resume(begun);
-  parts_.locks.LeadTaken();
-  parts_.absent.LeadTaken();
-  parts_.catalog.LeadTaken();
+  parts_.locks.OnLeadershipGained();
+  parts_.absent.OnLeadershipGained();
+  parts_.catalog.OnLeadershipGained();
   parts_.operators.ResumeDrains();
   if (!std::exchange(tick_set_, true)) {
     node_.timers().Add(node_.now() + node_.limits().tick, [this] { OnTick(); });

@@ -101,11 +101,11 @@ bool HistoryKeeper::Dismisses(AgentRegistry::Link& link, const FinishReported& r
       PositionOf(gid.gtrid) >= history->generation.unbroken) {
     return false;
   }
-  const DecisionTable::Word word = table.Look(gid.gtrid);
-  const bool checked = word == DecisionTable::Word::kEnded && table.ListsCommit(gid) &&
+  const DecisionTable::LoggedState word = table.LoggedStateOf(gid.gtrid);
+  const bool checked = word == DecisionTable::LoggedState::kEnded && table.ListsCommit(gid) &&
                        table.state().histories.FindLoss(gid.bqual.resource) == nullptr;
   // Unless it has vanished from a server that had it, the failover has discarded the branch.
-  const bool discarded = hazard && word == DecisionTable::Word::kNoRecord &&
+  const bool discarded = hazard && word == DecisionTable::LoggedState::kNoRecord &&
                          !live_.contains(gid.gtrid) && gid.bqual.mode == Mode::kTwoPhase &&
                          !report.detail.ends_with(branch::kUnexplainedAbsence);
   if (!checked && !discarded) return false;

@@ -167,7 +167,7 @@ void Joins::TransactionDecided(const Gtrid& gtrid, bool committed_without_record
   }
 }
 
-void Joins::LeadLost(const Refusal& why) {
+void Joins::OnLeadershipLost(const Refusal& why) {
   for (const auto& [gtrid, joined] : std::exchange(all_, {})) {
     node_.timers().Cancel(joined.timer);
     for (const CommitCall& call : joined.held) call.reply(why);

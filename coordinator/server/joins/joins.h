@@ -44,7 +44,7 @@ class Joins {
   void TimerFired(const Gtrid& gtrid);
   void TransactionDecided(const Gtrid& gtrid, bool committed_without_record);
   // Forgets all joins, and refuses the held calls.
-  void LeadLost(const Refusal& why);
+  void OnLeadershipLost(const Refusal& why);
 
  private:
   struct Joined {

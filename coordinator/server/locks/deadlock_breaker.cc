@@ -59,7 +59,7 @@ void DeadlockBreaker::ActOn(const Deadlocks::Findings& found) {
 }
 
 void DeadlockBreaker::LookAtLocks() {
-  if (!locks_.AnyOfTransactions() && !locks_told_) {
+  if (!locks_.HasTransactionRequests() && !locks_told_) {
     next_look_.reset();
     return;
   }

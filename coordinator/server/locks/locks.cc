@@ -69,13 +69,13 @@ Refusal Locks::RefusalFor(LockQueues::Result result) const {
       return {
           FailedPrecondition("this owner already holds the lock in shared mode: release it, then "
                              "acquire it exclusively")};
-    case LockQueues::Result::kLeadLost:
+    case LockQueues::Result::kLeadershipLost:
       return lost_;
     case LockQueues::Result::kCancelled:
       return {Unavailable("the call was cancelled while it waited for the lock: retry")};
     case LockQueues::Result::kHeld:
     case LockQueues::Result::kReleased:
-    case LockQueues::Result::kTimeUp:
+    case LockQueues::Result::kTimedOut:
     case LockQueues::Result::kChanged:
     case LockQueues::Result::kRefused:
       break;
@@ -109,7 +109,7 @@ void Locks::Acquire(AcquireLockCall& call) {
                  if (heard.result == LockQueues::Result::kHeld) {
                    return reply(AcquireLockAnswer{.token = heard.token, .lease = lease});
                  }
-                 if (heard.result != LockQueues::Result::kTimeUp &&
+                 if (heard.result != LockQueues::Result::kTimedOut &&
                      heard.result != LockQueues::Result::kReleased) {
                    return reply(RefusalFor(heard.result));
                  }
@@ -187,7 +187,7 @@ void Locks::Watch(WatchLockCall& call) {
   const LockQueues::Call number =
       AwaitFor(call.caller, call.name,
                [this, name = call.name, reply = std::move(call.reply)](const auto& heard) {
-                 if (heard.result == LockQueues::Result::kLeadLost) return reply(lost_);
+                 if (heard.result == LockQueues::Result::kLeadershipLost) return reply(lost_);
                  reply(WatchLockAnswer{.lock = ViewOf(name), .state = queues_.StateOf(name)});
                });
   queues_.Watch(number, call.name, call.seen, node_.now() + call.wait);
@@ -251,21 +251,22 @@ void Locks::Hear(const GroupNote& note) {
   }
 }
 
-void Locks::LeadTaken() {
-  queues_.LeadTaken(node_.now(), [this](const Gtrid& gtrid) {
+void Locks::OnLeadershipGained() {
+  queues_.OnLeadershipGained(node_.now(), [this](const Gtrid& gtrid) {
     if (node_.IsOfFurtherGroup(gtrid)) {
       if (!MutantOn(Mutant::kOwnerNotWatched)) watched_.Watch(gtrid);
       return false;
     }
-    const DecisionTable::Word word = node_.table().Look(gtrid);
-    return word == DecisionTable::Word::kNoRecord || word == DecisionTable::Word::kForgotten;
+    const DecisionTable::LoggedState word = node_.table().LoggedStateOf(gtrid);
+    return word == DecisionTable::LoggedState::kNoRecord ||
+           word == DecisionTable::LoggedState::kForgotten;
   });
 }
 
-void Locks::LeadLost(const Refusal& why) {
+void Locks::OnLeadershipLost(const Refusal& why) {
   lost_ = why;
-  watched_.LeadLost();
-  queues_.LeadLost();
+  watched_.OnLeadershipLost();
+  queues_.OnLeadershipLost();
   GoOn();
 }
 

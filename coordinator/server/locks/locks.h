@@ -52,14 +52,14 @@ class Locks {
   void CallerGone(uint64_t caller);
   // kWatch and kOver.
   void Hear(const GroupNote& note);
-  void LeadTaken();
-  void LeadLost(const Refusal& why);
+  void OnLeadershipGained();
+  void OnLeadershipLost(const Refusal& why);
   // After each batch of events: sends the buffered replies and proposals.
   void GoOn();
 
   size_t waiting() const { return queues_.waiting(); }
   std::vector<LockQueues::Wait> Waits() const { return queues_.Waits(); }
-  bool AnyOfTransactions() const { return queues_.AnyOfTransactions(); }
+  bool HasTransactionRequests() const { return queues_.HasTransactionRequests(); }
 
  private:
   using Heard = std::function<void(const LockQueues::Answer&)>;

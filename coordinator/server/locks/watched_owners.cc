@@ -22,9 +22,9 @@ void WatchedOwners::Asked(const std::vector<Gtrid>& gtrids) {
 // log notes.
 bool WatchedOwners::IsOver(const Gtrid& gtrid) const {
   if (live_.contains(gtrid)) return false;
-  const DecisionTable::Word word = node_.table().Look(gtrid);
-  if (word == DecisionTable::Word::kUnfinished) return MutantOn(Mutant::kOverAtDecision);
-  return word != DecisionTable::Word::kBegun;
+  const DecisionTable::LoggedState word = node_.table().LoggedStateOf(gtrid);
+  if (word == DecisionTable::LoggedState::kUnfinished) return MutantOn(Mutant::kOverAtDecision);
+  return word != DecisionTable::LoggedState::kBegun;
 }
 
 void WatchedOwners::GoOn() {
@@ -39,7 +39,7 @@ void WatchedOwners::GoOn() {
   node_.Note(GroupNote::Kind::kWatch, std::exchange(unnamed_, {}));
 }
 
-void WatchedOwners::LeadLost() {
+void WatchedOwners::OnLeadershipLost() {
   elsewhere_.clear();
   unnamed_.clear();
   asked_.clear();

@@ -34,7 +34,7 @@ class WatchedOwners {
 
   // After each batch of events.
   void GoOn();
-  void LeadLost();
+  void OnLeadershipLost();
 
  private:
   bool IsOver(const Gtrid& gtrid) const;

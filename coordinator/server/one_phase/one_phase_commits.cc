@@ -95,7 +95,8 @@ bool OnePhaseCommits::NeverCommits(const Gtrid& gtrid) {
         {Outcome::kAborted,
          {.cause = live_.contains(gtrid) ? AbortCause::kClientRollback : AbortCause::kPresumed}});
   // The owner would commit its prepared branches, so only DECIDE-C may tell it COMMITTED.
-  return !live_.contains(gtrid) && node_.table().Look(gtrid) == DecisionTable::Word::kNoRecord &&
+  return !live_.contains(gtrid) &&
+         node_.table().LoggedStateOf(gtrid) == DecisionTable::LoggedState::kNoRecord &&
          AnswerClient(gtrid, node_.View(), Live::kNone, node_.table()) == ClientAnswer::kCommitted;
 }
 

@@ -37,8 +37,9 @@ SealState Seals::StateOf(const Gtrid& gtrid) const {
   }
   switch (node_.RecordedOutcome(gtrid)) {
     case ClientAnswer::kCommitted:
-      return node_.table().Look(gtrid) == DecisionTable::Word::kUnfinished ? SealState::kPending
-                                                                           : SealState::kFinished;
+      return node_.table().LoggedStateOf(gtrid) == DecisionTable::LoggedState::kUnfinished
+                 ? SealState::kPending
+                 : SealState::kFinished;
     case ClientAnswer::kRetry:
     case ClientAnswer::kPending:
       return SealState::kPending;

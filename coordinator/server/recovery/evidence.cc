@@ -129,9 +129,9 @@ Evidence CollectEvidence(const EvidenceSources& sources, const Gtrid& gtrid,
     KnownBranch& branch = known[it->second.gid];
     if (!branch.Prepared()) branch.found = branch::Found::kPrepared;
   }
-  const DecisionTable::Word word = node.table().Look(gtrid);
+  const DecisionTable::LoggedState word = node.table().LoggedStateOf(gtrid);
   const bool committed =
-      word == DecisionTable::Word::kUnfinished || word == DecisionTable::Word::kEnded;
+      word == DecisionTable::LoggedState::kUnfinished || word == DecisionTable::LoggedState::kEnded;
   for (auto& [gid, branch] : known) {
     branch.gid = gid;
     branch.answer = sources.recorded.AnswerFor(gid);

@@ -103,7 +103,7 @@ std::vector<Gtrid> InDoubt::Find(const InDoubtCall& call, const Inspections::Fin
     const AgentAnswer answer = parts_.recorded.AnswerFor(one.gid);
     // A transaction that ended while its database was being listed is not in doubt.
     const bool relisted = one.prepared_for > Inspections::kPatience &&
-                          node_.table().Look(gtrid) == DecisionTable::Word::kEnded;
+                          node_.table().LoggedStateOf(gtrid) == DecisionTable::LoggedState::kEnded;
     if (answer != AgentAnswer::kAbort && answer != AgentAnswer::kHazard && !relisted) continue;
     if (!IsOn(call.resource, one.gid.bqual) || (call.after && !(*call.after < gtrid))) continue;
     if (one.prepared_for && *one.prepared_for < call.older_than) continue;

@@ -76,7 +76,7 @@ struct ResolveAnswer {
 struct ResolveCall {
   Gtrid gtrid;
   std::optional<Bqual> only;  // Only this branch.
-  Wish wish{};
+  ResolutionRequest wish{};
   std::string plan;  // Empty: dry run.
   Reply<ResolveAnswer> reply;
   Operator by{};

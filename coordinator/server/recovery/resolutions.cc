@@ -15,8 +15,9 @@ namespace {
 std::string PlanId(const ResolveAnswer& answer) {
   std::string acts;
   for (const ResolvedBranch& one : answer.branches) {
-    if (one.plan.act == Act::kNothing) continue;
-    acts += (one.plan.act == Act::kCommit ? "commit " : "") + ToString(one.plan.gid) + "\n";
+    if (one.plan.act == ResolutionAction::kNothing) continue;
+    acts += (one.plan.act == ResolutionAction::kCommit ? "commit " : "") + ToString(one.plan.gid) +
+            "\n";
   }
   return acts.empty() ? "" : std::to_string(Crc32c(acts + answer.breaks));
 }
@@ -34,8 +35,8 @@ std::string PlanText(const ResolveAnswer& answer, const std::string& first) {
   std::string text = answer.breaks.empty() ? "" : "against atomicity: " + answer.breaks + "; ";
   if (!first.empty()) text += "also requested by " + first + "; ";
   for (const ResolvedBranch& one : answer.branches) {
-    if (one.plan.act == Act::kNothing) continue;
-    text += (one.plan.act == Act::kCommit ? "commit " : "roll back ") +
+    if (one.plan.act == ResolutionAction::kNothing) continue;
+    text += (one.plan.act == ResolutionAction::kCommit ? "commit " : "roll back ") +
             ToString(one.plan.gid.bqual) + ": " + one.plan.why + "; ";
   }
   text.resize(text.size() - 2);
@@ -45,7 +46,7 @@ std::string PlanText(const ResolveAnswer& answer, const std::string& first) {
 std::string ResultText(const ResolveAnswer& answer) {
   std::string text;
   for (const ResolvedBranch& one : answer.branches) {
-    if (one.plan.act == Act::kNothing) continue;
+    if (one.plan.act == ResolutionAction::kNothing) continue;
     text += (text.empty() ? "" : "; ") + ToString(one.plan.gid.bqual) + ": ";
     if (!one.state) {
       text += one.detail;
@@ -91,7 +92,7 @@ Result<ResolutionPlan> PlanStaged(const QuorumBegin& staged, const ResolveCall& 
   ResolutionPlan plan;
   for (const QuorumVoter& voter : staged.voters) {
     plan.branches.push_back({.gid = {staged.gtrid, voter.bqual},
-                             .act = Act::kRollBack,
+                             .act = ResolutionAction::kRollBack,
                              .why = "the operator gives up a missing vote"});
   }
   return plan;
@@ -147,8 +148,8 @@ void Resolutions::Decide(ResolveCall& call, const Inspections::Findings& finding
                        .advice = advice,
                        .staged = staged != nullptr};
   for (BranchPlan& branch : plan->branches) {
-    if (call.only && branch.gid.bqual != *call.only && branch.act != Act::kNothing) {
-      branch.act = Act::kNothing;
+    if (call.only && branch.gid.bqual != *call.only && branch.act != ResolutionAction::kNothing) {
+      branch.act = ResolutionAction::kNothing;
       branch.why = "skipped: another branch was selected";
     }
     std::optional<BranchState> ended;
@@ -237,9 +238,9 @@ void Resolutions::TellAgents(uint64_t act, ResolveAnswer answer, Reply<ResolveAn
     for (ResolvedBranch& one : answer.branches) one.detail = "the abort is proposed: check again";
     return Finish({.answer = std::move(answer), .reply = std::move(reply), .act = act});
   }
-  const bool commits =
-      std::any_of(answer.branches.begin(), answer.branches.end(),
-                  [](const ResolvedBranch& one) { return one.plan.act == Act::kCommit; });
+  const bool commits = std::any_of(
+      answer.branches.begin(), answer.branches.end(),
+      [](const ResolvedBranch& one) { return one.plan.act == ResolutionAction::kCommit; });
   if (commits && barrier_.Holds([this, act, answer, reply] { TellAgents(act, answer, reply); })) {
     return;
   }
@@ -249,7 +250,7 @@ void Resolutions::TellAgents(uint64_t act, ResolveAnswer answer, Reply<ResolveAn
             .until = node_.now() + kPatience,
             .act = act};
   for (ResolvedBranch& branch : work.answer.branches) {
-    if (branch.plan.act != Act::kNothing) Tell(id, &work, &branch);
+    if (branch.plan.act != ResolutionAction::kNothing) Tell(id, &work, &branch);
   }
   if (work.open == 0) return Finish(std::move(work));
   node_.timers().Add(work.until, [this] { GiveUp(node_.now()); });
@@ -273,7 +274,7 @@ void Resolutions::Tell(uint64_t id, Work* work, ResolvedBranch* branch) {
     branch->detail = "not done: another operator is resolving it";
     return;
   }
-  const bool commit = branch->plan.act == Act::kCommit;
+  const bool commit = branch->plan.act == ResolutionAction::kCommit;
   if (branch->plan.overrules && !link->hello.overrules) {
     branch->detail = "not done: its agent runs an older version that cannot override a decision";
     return;
@@ -311,8 +312,8 @@ bool Resolutions::Heard(AgentRegistry::Link& link, const FinishReported& report)
   branch->detail = report.detail;
   if (report.state == BranchState::kCommitting) return false;
   const bool as_told =
-      report.state ==
-      (branch->plan.act == Act::kCommit ? BranchState::kCommitted : BranchState::kRolledBack);
+      report.state == (branch->plan.act == ResolutionAction::kCommit ? BranchState::kCommitted
+                                                                     : BranchState::kRolledBack);
   branch->state = report.state;
   told_.erase(told);
   if (--work->second.open == 0) {

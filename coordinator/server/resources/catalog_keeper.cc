@@ -27,7 +27,7 @@ void CatalogKeeper::CountAgents() {
   }
 }
 
-void CatalogKeeper::LeadTaken() {
+void CatalogKeeper::OnLeadershipGained() {
   due_ = {};
   // The snapshot of an older version has no other trace of a resource whose agent is down.
   if (!node_.table().state().catalog.resources.empty()) return;

@@ -28,7 +28,7 @@ class CatalogKeeper {
   void Change(CatalogCall& call);
 
   // ---- The log ----
-  void LeadTaken();
+  void OnLeadershipGained();
   void Applied(const CatalogChange& change);
   void Fail(const Refusal& why);
 

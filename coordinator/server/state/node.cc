@@ -25,20 +25,20 @@ NodeView Node::View() const {
 }
 
 void Node::Propose(const Record& record, Task refused, bool with_next) {
-  auto failed = [refused = std::move(refused)](txlog::Fate fate) {
-    if (fate == txlog::Fate::kRefused) refused();
+  auto failed = [refused = std::move(refused)](txlog::ProposalResult fate) {
+    if (fate == txlog::ProposalResult::kRefused) refused();
   };
   ProposeIn(term(), record, std::move(failed), with_next);
 }
 
-void Node::ProposeIn(Term meant_for, const Record& record, std::function<void(txlog::Fate)> failed,
-                     bool with_next) {
+void Node::ProposeIn(Term meant_for, const Record& record,
+                     std::function<void(txlog::ProposalResult)> failed, bool with_next) {
   metrics_.Proposed(record);
-  auto done = [this, failed = std::move(failed)](txlog::Fate fate) {
+  auto done = [this, failed = std::move(failed)](txlog::ProposalResult fate) {
     metrics_.proposals_waiting.Add(-1);
     // Only applying the record determines the outcome. Durability alone decides nothing, so it
     // needs no event.
-    if (fate == txlog::Fate::kDurable && !MutantOn(Mutant::kActOnDurability)) return;
+    if (fate == txlog::ProposalResult::kDurable && !MutantOn(Mutant::kActOnDurability)) return;
     Post([failed, fate] { failed(fate); });
   };
   if (with_next) {

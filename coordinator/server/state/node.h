@@ -122,8 +122,8 @@ class Node {
   void Propose(
       const Record& record, Task refused = [] {}, bool with_next = false);
   // `failed` also runs if the result is in doubt.
-  void ProposeIn(Term meant_for, const Record& record, std::function<void(txlog::Fate)> failed,
-                 bool with_next = false);
+  void ProposeIn(Term meant_for, const Record& record,
+                 std::function<void(txlog::ProposalResult)> failed, bool with_next = false);
   // For the leader of another group. It is lost if the log does not take it.
   void Note(const GroupNote& note) { Propose(note); }
   // Splits the gtrids over as many notes as needed.

@@ -57,7 +57,7 @@ void AbsentBranches::Claimed(const std::string& agent, const link::Claim& claim)
 void AbsentBranches::NoteQuestions(const std::string& agent, const link::AgentInput& input) {
   const auto note = [&](const Gid& gid) {
     const auto known = entries_.find(gid);
-    if (known != entries_.end()) known->second.core.ToldLate(agent);
+    if (known != entries_.end()) known->second.core.NoteLateCommit(agent);
   };
   for (const VoteCast& vote : input.votes) note(vote.gid);
   for (const Inquiry& inquiry : input.inquiries) note(inquiry.gid);
@@ -92,7 +92,7 @@ void AbsentBranches::Forgotten(const Gtrid& gtrid) {
   }
 }
 
-void AbsentBranches::LeadTaken() {
+void AbsentBranches::OnLeadershipGained() {
   for (const auto& [gtrid, unfinished] : node_.table().state().unfinished) {
     for (const Heuristic& record : unfinished.heuristics) Recorded(record.gid);
   }
@@ -101,7 +101,7 @@ void AbsentBranches::LeadTaken() {
   }
 }
 
-void AbsentBranches::LeadLost() {
+void AbsentBranches::OnLeadershipLost() {
   entries_.clear();
   node_.timers().Cancel(std::exchange(timer_, std::nullopt));
 }

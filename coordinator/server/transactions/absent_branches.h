@@ -32,8 +32,8 @@ class AbsentBranches {
   // ---- The log ----
   void Recorded(const Gid& gid);       // HEUR was applied.
   void Forgotten(const Gtrid& gtrid);  // FORGET was applied.
-  void LeadTaken();
-  void LeadLost();
+  void OnLeadershipGained();
+  void OnLeadershipLost();
 
   // Repeats questions and proposals.
   void TimerFired();

@@ -16,12 +16,12 @@ namespace assent::coordinator {
 class AttendingClients {
  public:
   AttendingClients(Node& node, LiveTransactions& live)
-      : node_(node), live_(live), attendance_(node.limits().client_grace) {}
+      : node_(node), live_(live), liveness_(node.limits().client_grace) {}
 
-  void Take(ClientCame& event);
-  void Take(const ClientWent& event);
-  void SaidGoodbye(uint64_t client) { attendance_.SaidGoodbye(client); }
-  bool IsConnected(uint64_t client) const { return attendance_.IsConnected(client); }
+  void Take(ClientConnected& event);
+  void Take(const ClientDisconnected& event);
+  void NoteCleanShutdown(uint64_t client) { liveness_.NoteCleanShutdown(client); }
+  bool IsConnected(uint64_t client) const { return liveness_.IsConnected(client); }
   // Checks for expired grace periods.
   void LookForVanished();
   // Ends the calls of Attend.
@@ -35,7 +35,7 @@ class AttendingClients {
 
   Node& node_;
   LiveTransactions& live_;
-  Attendance attendance_;
+  ClientLiveness liveness_;
   std::unordered_map<uint64_t, Connection> connections_;  // By their number.
 };
 

@@ -443,8 +443,8 @@ Result<PastCall> FromProto(const v1::ListPastRequest& request) {
   return PastCall{.limit = request.limit() == 0 ? kListMax : request.limit()};
 }
 
-Result<ClientCame> FromProto(const v1::AttendRequest& request) {
-  if (request.client() != 0) return ClientCame{.client = request.client()};
+Result<ClientConnected> FromProto(const v1::AttendRequest& request) {
+  if (request.client() != 0) return ClientConnected{.client = request.client()};
   return InvalidArgument(
       "client is 0: give this process a random number, and pass it to Begin too");
 }

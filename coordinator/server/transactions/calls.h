@@ -35,6 +35,6 @@ Result<GetCall> FromProto(const v1::GetRequest& request);
 Result<ReportCall> FromProto(const v1::ReportFinishedRequest& request);
 Result<ListCall> FromProto(const v1::ListRequest& request);
 Result<PastCall> FromProto(const v1::ListPastRequest& request);
-Result<ClientCame> FromProto(const v1::AttendRequest& request);
+Result<ClientConnected> FromProto(const v1::AttendRequest& request);
 
 }  // namespace assent::coordinator

@@ -216,7 +216,7 @@ void CommitBarrier::Hear(const NoteHeard& heard) {
   const GroupNote& note = heard.note;
   if (note.kind == GroupNote::Kind::kHold) return Hold(note);
   if (note.kind == GroupNote::Kind::kRelease) return Release(note.hold);
-  if (!moment_ || note.hold != HoldId{moment_->term, moment_->number}) return;
+  if (!moment_ || note.hold != BarrierId{moment_->term, moment_->number}) return;
   if (heard.group >= moment_->groups) return;  // Proved notices it.
   const auto fail = [&](const std::string& why) {
     End(Refusal{FailedPrecondition("group " + std::to_string(heard.group) + ": " + why)});
@@ -231,7 +231,7 @@ void CommitBarrier::Hear(const NoteHeard& heard) {
 }
 
 void CommitBarrier::Hold(const GroupNote& note) {
-  const HoldId hold = note.hold;
+  const BarrierId hold = note.hold;
   if (hold <= newest_hold_) return;
   newest_hold_ = hold;
   if (moment_) End(std::nullopt);  // Group 0 has abandoned the previous barrier.
@@ -254,7 +254,7 @@ void CommitBarrier::Hold(const GroupNote& note) {
          .snapshot = snapshot});
 }
 
-void CommitBarrier::Release(const HoldId& hold) {
+void CommitBarrier::Release(const BarrierId& hold) {
   if (!moment_ || hold != newest_hold_) return;
   if (moment_->step == Step::kAsking && moment_->term == node_.term()) {
     node_.Note({.kind = GroupNote::Kind::kWasHeld, .hold = hold});

@@ -107,7 +107,7 @@ class CommitBarrier {
   void Proved(uint64_t number, const Status& status);
   // ---- In the other groups
   void Hold(const GroupNote& note);
-  void Release(const HoldId& hold);
+  void Release(const BarrierId& hold);
   void End(std::optional<Refusal> refusal);
 
   Node& node_;
@@ -119,7 +119,7 @@ class CommitBarrier {
   std::optional<Moment> moment_;
   std::optional<Work> next_;
   uint64_t moments_ = 0;
-  HoldId newest_hold_;  // The latest seen while leading a group other than 0.
+  BarrierId newest_hold_;  // The latest seen while leading a group other than 0.
 };
 
 }  // namespace assent::coordinator

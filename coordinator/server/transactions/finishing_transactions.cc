@@ -305,7 +305,7 @@ void FinishingTransactions::ResumeWith(const AgentRegistry::Link& link) {
   }
   for (const Gtrid& gtrid : unfinished) {
     for (const ServedResource& served : link.hello.resources) {
-      Deliver(gtrid, TellAgain{served.name});
+      Deliver(gtrid, ResendDecision{served.name});
     }
   }
 }
@@ -423,7 +423,7 @@ void FinishingTransactions::ResendDue(const Gtrid& gtrid) {
   transaction->resend = std::min<Duration>(transaction->resend * 2, node_.limits().resend_max);
   transaction->resend_timer =
       node_.timers().Add(node_.now() + transaction->resend, [this, gtrid] { ResendDue(gtrid); });
-  Deliver(gtrid, TellAgain{});
+  Deliver(gtrid, ResendDecision{});
 }
 
 void FinishingTransactions::LogHeuristic(const Heuristic& record) {

@@ -192,7 +192,7 @@ void LiveTransactions::Commit(CommitCall& call) {
   if (first) live.prepare_deadline = node_.now() + node_.limits().prepare_timeout;
   if (first) live.times.commit_asked = node_.now();
   live.committers.push_back({call.wait_for_applied, std::move(call.reply)});
-  NoteWhoLooked(live, call.tickets);
+  NotePreparingAgents(live, call.tickets);
   Deliver(call.gtrid, CommitAsked{std::move(call.tickets)});
   // Settled at once if nothing was written; proposed at once if every vote was among the tickets.
   it = all_.find(call.gtrid);
@@ -208,7 +208,7 @@ const Ticket* LiveTransactions::Granted(const Gtrid& gtrid) const {
 }
 
 // Phase two of an app-held branch goes first to the agent that saw it prepared.
-void LiveTransactions::NoteWhoLooked(Transaction& live, const std::vector<Ticket>& tickets) {
+void LiveTransactions::NotePreparingAgents(Transaction& live, const std::vector<Ticket>& tickets) {
   for (const Ticket& ticket : tickets) {
     const Bqual& bqual = ticket.gid.bqual;
     if (bqual.branch >= live.core->branches().size()) continue;
@@ -257,7 +257,7 @@ void LiveTransactions::Deliver(const Gtrid& gtrid, const Event& event, LinkId fr
     settled = settled || std::holds_alternative<Settle>(action);
   }
   if (settled) {
-    Bury(it);
+    Retire(it);
   } else if (it->second.core->mode() != Mode::kTwoPhase &&
              it->second.core->phase() == CommitProtocol::Phase::kProposed &&
              !it->second.ask_timer) {
@@ -349,14 +349,17 @@ void LiveTransactions::Perform(Transaction& live, const ProposeCommit& action, L
   }
   if (node_.KeepsActs()) decision.label = live.label;
   decision.at_ms = LogTimeNow(node_);
-  node_.ProposeIn(term, decision, [this, gtrid = action.decision.gtrid](txlog::Fate fate) {
-    if (fate == txlog::Fate::kInDoubt) return Deliver(gtrid, ProposalInDoubt{});
-    if (fate == txlog::Fate::kRefused) {
-      LogWarning("proposal_refused", {{"gtrid", ToString(gtrid)}});
-      return Deliver(gtrid, ProposalRefused{});
-    }
-    if (MutantOn(Mutant::kActOnDurability)) Deliver(gtrid, DecisionApplied{true, {}});
-  });
+  node_.ProposeIn(term, decision,
+                  [this, gtrid = action.decision.gtrid](txlog::ProposalResult fate) {
+                    if (fate == txlog::ProposalResult::kInDoubt)
+                      return Deliver(gtrid, ProposalInDoubt{});
+                    if (fate == txlog::ProposalResult::kRefused) {
+                      LogWarning("proposal_refused", {{"gtrid", ToString(gtrid)}});
+                      return Deliver(gtrid, ProposalRefused{});
+                    }
+                    if (MutantOn(Mutant::kActOnDurability))
+                      Deliver(gtrid, DecisionApplied{true, {}});
+                  });
 }
 
 void LiveTransactions::Perform(Transaction& live, const SendAbort& action, LinkId) {
@@ -436,7 +439,7 @@ void LiveTransactions::Perform(Transaction& live, const Settle& action, LinkId) 
 }
 
 // Removes a settled transaction and, if it committed, moves it to phase two.
-void LiveTransactions::Bury(Map::iterator it) {
+void LiveTransactions::Retire(Map::iterator it) {
   Transaction live = std::move(it->second);
   all_.erase(it);
   node_.timers().Cancel(live.deadline_timer);
@@ -606,9 +609,10 @@ void LiveTransactions::Perform(Transaction& live, const ProposeBegin&, LinkId) {
   finishing_.ends().LetRide();
   SetOnce(live.times.proposed, node_.now());
   ASSENT_FAILPOINT("coord.propose.before");
-  node_.ProposeIn(record.gtrid.epoch, record, [this, gtrid = record.gtrid](txlog::Fate fate) {
-    if (fate == txlog::Fate::kRefused) Deliver(gtrid, ProposalRefused{});
-  });
+  node_.ProposeIn(record.gtrid.epoch, record,
+                  [this, gtrid = record.gtrid](txlog::ProposalResult fate) {
+                    if (fate == txlog::ProposalResult::kRefused) Deliver(gtrid, ProposalRefused{});
+                  });
 }
 
 void LiveTransactions::Perform(Transaction& live, const ProposeAbort&, LinkId) {
@@ -714,8 +718,9 @@ void LiveTransactions::LookIntoSnapshot() {
   std::vector<Gtrid> decided;
   for (const auto& [gtrid, live] : all_) {
     if (live.core->phase() != CommitProtocol::Phase::kProposed) continue;
-    const DecisionTable::Word word = node_.table().Look(gtrid);
-    if (word == DecisionTable::Word::kUnfinished || word == DecisionTable::Word::kEnded) {
+    const DecisionTable::LoggedState word = node_.table().LoggedStateOf(gtrid);
+    if (word == DecisionTable::LoggedState::kUnfinished ||
+        word == DecisionTable::LoggedState::kEnded) {
       decided.push_back(gtrid);
     }
   }

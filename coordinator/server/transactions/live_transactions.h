@@ -39,7 +39,7 @@ class LiveTransactions {
     std::vector<BranchHolder> holders;  // By number of the branch.
     bool ahead = false;                 // Created by BeginAhead.
     ClientShares::Place client{};       // Null if begun under an earlier leader.
-    uint64_t process = 0;               // The client id of ClientCame; 0 if unknown.
+    uint64_t process = 0;               // The client id of ClientConnected; 0 if unknown.
     bool knows_deadlock = false;        // The client supports AbortCause::kDeadlock.
     GlobalIsolation isolation{};
     // ---- Of a three-phase commit or a STAGE record ----
@@ -139,7 +139,7 @@ class LiveTransactions {
   // Records which branches voted in the last step.
   void NoteVotes(Transaction& live);
   std::vector<BegunBranch> RegisterAtBegin(Transaction& live, const BeginCall& call);
-  void NoteWhoLooked(Transaction& live, const std::vector<Ticket>& tickets);
+  void NotePreparingAgents(Transaction& live, const std::vector<Ticket>& tickets);
   void TellPrepare(Transaction& live, const CommitProtocol::Branch& branch);
   AgentRegistry::Link* LinkOfHolder(const Transaction& live, const Gid& gid);
   AgentRegistry::Link* LinkFor(const Transaction& live, const CommitProtocol::Branch& branch);
@@ -148,7 +148,7 @@ class LiveTransactions {
   void GroupRefused(const Gtrid& gtrid);
   void AskVoters(const Gtrid& gtrid);
   void PrepareTimedOut(const Gtrid& gtrid);
-  void Bury(Map::iterator it);
+  void Retire(Map::iterator it);
 
   Node& node_;
   FinishingTransactions& finishing_;

@@ -68,7 +68,7 @@ struct BeginCall {
   std::optional<TraceContext> caller{};
   MonotonicTime came{};   // When the call reached this process.
   std::string from{};     // As rpc::ClientOf.
-  uint64_t client = 0;    // See ClientCame. 0 if unknown.
+  uint64_t client = 0;    // See ClientConnected. 0 if unknown.
   std::string service{};  // The scope of client_key (scoped_key.h).
   access::Permit permit{};
   bool one_phase = false;
@@ -133,7 +133,7 @@ struct ReportCall {
 };
 
 // A client has identified itself on a connection, by a random id of its choice.
-struct ClientCame {
+struct ClientConnected {
   uint64_t connection = 0;  // Never used twice in a process.
   uint64_t client = 0;
   // For a call that only the leader keeps open: `kept` acknowledges it and `end` closes it. Both
@@ -142,7 +142,7 @@ struct ClientCame {
   std::function<void(const Refusal&)> end{};
 };
 // The connection has closed, for any reason.
-struct ClientWent {
+struct ClientDisconnected {
   uint64_t connection = 0;
 };
 

@@ -65,7 +65,7 @@ void OnePhaseLog::Flush() {
   if (unproposed_.words.empty()) return;
   if (!node_.Ready()) return FlushIn(kRefusedRetry);
   ASSENT_FAILPOINT("coord.one_phase.before_log");
-  node_.ProposeIn(node_.term(), std::exchange(unproposed_, {}), [this](txlog::Fate) {
+  node_.ProposeIn(node_.term(), std::exchange(unproposed_, {}), [this](txlog::ProposalResult) {
     unproposed_ = node_.unlogged();
     FlushIn(kRefusedRetry);
   });

@@ -151,8 +151,8 @@ void RecordedTransactions::Forgotten(const Gtrid& gtrid) {
 }
 
 void RecordedTransactions::LogForget(const Gtrid& gtrid) {
-  node_.ProposeIn(node_.term(), ForgetHeuristic{gtrid}, [this, gtrid](txlog::Fate fate) {
-    if (fate != txlog::Fate::kDurable) ForgetRefused(gtrid);
+  node_.ProposeIn(node_.term(), ForgetHeuristic{gtrid}, [this, gtrid](txlog::ProposalResult fate) {
+    if (fate != txlog::ProposalResult::kDurable) ForgetRefused(gtrid);
   });
 }
 
@@ -234,9 +234,9 @@ void RecordedTransactions::Finished(AgentRegistry::Link& link, const FinishRepor
     return;
   }
   if (!node_.Ready()) return;
-  const DecisionTable::Word word = node_.table().Look(gid.gtrid);
+  const DecisionTable::LoggedState word = node_.table().LoggedStateOf(gid.gtrid);
   const bool committed = report.state == BranchState::kCommitted;
-  if (word == DecisionTable::Word::kForgotten && !MutantOn(Mutant::kRestoreForgetsCommits)) {
+  if (word == DecisionTable::LoggedState::kForgotten && !MutantOn(Mutant::kRestoreForgetsCommits)) {
     if (committed && reported_commits_.size() < kReportedCommitsMax) {
       reported_commits_[gid.gtrid][gid] = link.hello.agent_id;
     }
@@ -244,12 +244,12 @@ void RecordedTransactions::Finished(AgentRegistry::Link& link, const FinishRepor
     if (DecisionStatus(node_, gid.gtrid) == Evidence::Decision::kLost) return;
   }
   // An aborted three-phase commit leaves no record when it has ended.
-  const bool aborted =
-      (word == DecisionTable::Word::kNoRecord || word == DecisionTable::Word::kForgotten) &&
-      gid.bqual.mode == Mode::kQuorum && report.state == BranchState::kRolledBack &&
-      !live_.contains(gid.gtrid);
-  if (word == DecisionTable::Word::kEnded || aborted ||
-      (word == DecisionTable::Word::kForgotten &&
+  const bool aborted = (word == DecisionTable::LoggedState::kNoRecord ||
+                        word == DecisionTable::LoggedState::kForgotten) &&
+                       gid.bqual.mode == Mode::kQuorum &&
+                       report.state == BranchState::kRolledBack && !live_.contains(gid.gtrid);
+  if (word == DecisionTable::LoggedState::kEnded || aborted ||
+      (word == DecisionTable::LoggedState::kForgotten &&
        (committed || report.state == BranchState::kCommitting))) {
     link.gathered.forget.push_back(gid);
   }
@@ -279,7 +279,7 @@ void RecordedTransactions::Inquire(AgentRegistry::Link& link, const Inquiry& inq
   // it is told to roll back.
   const bool as_decided = gid.bqual.mode == Mode::kQuorum || node_.table().ListsCommit(gid);
   if (inquiry.voter && as_decided && node_.Ready() &&
-      node_.table().Look(gid.gtrid) == DecisionTable::Word::kEnded) {
+      node_.table().LoggedStateOf(gid.gtrid) == DecisionTable::LoggedState::kEnded) {
     link.gathered.forget.push_back(gid);
     return;
   }
@@ -311,12 +311,12 @@ Evidence::Decision DecisionStatus(const Node& node, const Gtrid& gtrid) {
   if (gtrid.cluster != group.cluster || gtrid.group != group.group) {
     return node.IsOfFurtherGroup(gtrid) ? Evidence::Decision::kKnown : Evidence::Decision::kForeign;
   }
-  if (node.table().Look(gtrid) != DecisionTable::Word::kForgotten)
+  if (node.table().LoggedStateOf(gtrid) != DecisionTable::LoggedState::kForgotten)
     return Evidence::Decision::kKnown;
   const auto& older = node.table().state().older;
   const auto ended = older.find(gtrid.incarnation);
   const bool expired = gtrid.incarnation == group.incarnation ||
-                       (ended != older.end() && ended->second.Forgot(PositionOf(gtrid)));
+                       (ended != older.end() && ended->second.IsForgotten(PositionOf(gtrid)));
   return expired ? Evidence::Decision::kExpired : Evidence::Decision::kLost;
 }
 

@@ -42,7 +42,7 @@ BranchState StateOf(const PhaseTwo::Branch& branch) {
 // Describes the branch's agent as a voter of a three-phase commit.
 std::string VoterOf(const Node& node, const LiveTransactions::Transaction& live,
                     const quorum::Proposer& proposer, const Bqual& bqual) {
-  std::string word = quorum::WordOf(proposer, bqual.branch);
+  std::string word = quorum::DescribeLastAnswer(proposer, bqual.branch);
   const std::string& agent = live.holders[bqual.branch].agent_id;
   if (!node.agents().IsLinked(agent)) {
     word += "; agent " + agent + " has no connection to this coordinator";

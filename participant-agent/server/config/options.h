@@ -53,7 +53,7 @@ struct Options : CommonOptions {
   std::string voter_address;    // Empty: voter_listen.
   std::string tls_server_name;  // Empty: the host that is dialled.
   uint32_t sessions_max = 64;
-  Duration session_reservation = SessionShares::kAsksAgain;  // Only tests change it.
+  Duration session_reservation = SessionShares::kRetryWindow;  // Only tests change it.
   uint32_t finish_sessions = 4;
   std::chrono::milliseconds recovery_scan_interval{1'000};
   std::chrono::milliseconds address_check_interval{2'000};

@@ -11,7 +11,7 @@ DatabaseThreads::DatabaseThreads(const Options& options, const std::string& reso
     : manager_(std::move(manager)),
       sessions_(*manager_, driver, memory, options.sessions_max),
       finishers_(*manager_, driver, options.finish_sessions),
-      looker_(resource, *manager_, driver),
+      lookup_worker_(resource, *manager_, driver),
       locks_(resource, *manager_, driver),
       reaper_(resource, *manager_, driver),
       inspector_(*manager_, driver),
@@ -31,7 +31,7 @@ void DatabaseThreads::Stop() {
   history_.Stop();
   losses_.Stop();
   finishers_.Stop();
-  looker_.Stop();
+  lookup_worker_.Stop();
   locks_.Stop();
   reaper_.Stop();
   inspector_.Stop();

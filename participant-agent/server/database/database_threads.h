@@ -58,9 +58,9 @@ class DatabaseThreads final : public Database {
 
   void LookUp(std::vector<Look> looks) override {
     finishers_.MakeWay();
-    looker_.Post(std::move(looks));
+    lookup_worker_.Post(std::move(looks));
   }
-  void CheckRole(const std::string& role) override { looker_.CheckRole(role); }
+  void CheckRole(const std::string& role) override { lookup_worker_.CheckRole(role); }
   bool EnforcesPrivileges() const override { return true; }
   void ReadLocks() override { locks_.Look(); }
   void EndWait(const branch::LockWait& wait) override { locks_.EndWait(wait); }
@@ -111,11 +111,11 @@ class DatabaseThreads final : public Database {
   const std::unique_ptr<adapters::ResourceManager> manager_;
   SessionPool sessions_;
   FinishPool finishers_;
-  Looker looker_;
+  BranchLookupWorker lookup_worker_;
   LockReader locks_;
   SessionReaper reaper_;
   Inspector inspector_;
-  QueryDesk desk_;
+  QueryPool desk_;
   GuardKeeper guard_;
   HistoryChecker history_;
   LossReview losses_;

@@ -131,7 +131,7 @@ std::vector<FinishPool::Task> FinishPool::TakeDue(const Session& session) {
   // Leave tasks for the other threads, and keep the wait short for new tasks.
   size_t share = 1 + (queue->size() - 1) / threads_.size();
   if (queue == &behind_ && now - last_new_ < yield_for_) share = std::min(share, kBesideNew);
-  const size_t most = session == nullptr ? 1 : std::min(session->TakesAtOnce(), share);
+  const size_t most = session == nullptr ? 1 : std::min(session->BatchSizeMax(), share);
   do {
     taken.push_back(queue->top());
     queue->pop();

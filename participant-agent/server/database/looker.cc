@@ -12,17 +12,18 @@ constexpr size_t kLooksMax = 1'000;
 
 }  // namespace
 
-Looker::Looker(std::string resource, adapters::ResourceManager& manager, EventInbox& driver)
+BranchLookupWorker::BranchLookupWorker(std::string resource, adapters::ResourceManager& manager,
+                                       EventInbox& driver)
     : resource_(std::move(resource)),
       driver_(driver),
       session_(manager),
       tasks_(kLooksMax, [this] { Run(); }) {}
 
-void Looker::Post(std::vector<Look> looks) { tasks_.Post(std::move(looks)); }
+void BranchLookupWorker::Post(std::vector<Look> looks) { tasks_.Post(std::move(looks)); }
 
-void Looker::CheckRole(const std::string& role) { tasks_.Post(RoleTask{.role = role}); }
+void BranchLookupWorker::CheckRole(const std::string& role) { tasks_.Post(RoleTask{.role = role}); }
 
-void Looker::Run() {
+void BranchLookupWorker::Run() {
   while (true) {
     std::vector<Task> tasks =
         due_.empty() ? tasks_.Drain() : tasks_.DrainUntil(due_.begin()->first);
@@ -41,7 +42,7 @@ void Looker::Run() {
   }
 }
 
-void Looker::LookAtDue() {
+void BranchLookupWorker::LookAtDue() {
   std::vector<Look> looks;
   const MonotonicTime now = std::chrono::steady_clock::now();
   while (!due_.empty() && due_.begin()->first <= now && looks.size() < kBatchMax) {
@@ -51,7 +52,7 @@ void Looker::LookAtDue() {
   if (!looks.empty()) Perform(std::move(looks));
 }
 
-void Looker::Perform(std::vector<Look> looks) {
+void BranchLookupWorker::Perform(std::vector<Look> looks) {
   std::vector<adapters::AppHeldBranch> branches;
   branches.reserve(looks.size());
   for (const Look& look : looks) branches.push_back(look.branch);
@@ -61,7 +62,7 @@ void Looker::Perform(std::vector<Look> looks) {
       LooksDone{.resource = resource_, .looks = std::move(looks), .answers = std::move(answers)});
 }
 
-void Looker::Perform(const RoleTask& task) {
+void BranchLookupWorker::Perform(const RoleTask& task) {
   Status status =
       session_.With([&](adapters::FinishSession& session) { return session.CheckRole(task.role); });
   driver_.Post(RoleChecked{.resource = resource_, .role = task.role, .status = std::move(status)});

@@ -15,9 +15,9 @@
 
 namespace assent::agent {
 
-class Looker {
+class BranchLookupWorker {
  public:
-  Looker(std::string resource, adapters::ResourceManager& manager, EventInbox& driver);
+  BranchLookupWorker(std::string resource, adapters::ResourceManager& manager, EventInbox& driver);
 
   // Each lookup is reported in a LooksDone, after the backoff for its attempt. Thread-safe.
   void Post(std::vector<Look> looks);

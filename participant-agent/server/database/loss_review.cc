@@ -57,7 +57,7 @@ void LossReview::Committed(const Gid& gid, const adapters::Evidence& evidence) {
   if (evidence.empty()) return;
   // The witness is deleted when the transaction has ended.
   adapters::InspectedBranch branch{gid, adapters::WithoutWitness(evidence),
-                                   adapters::JournalWord::kDone};
+                                   adapters::JournalState::kDone};
   MutexLock lock(mutex_);
   committed_.push_back(std::move(branch));
   if (committed_.size() > kCountMax) committed_.pop_front();

@@ -143,7 +143,7 @@ class MeasuredWorkSession final : public adapters::WorkSession {
   void Cancel() override { session_->Cancel(); }
   bool AttachedWhenPrepared() const override { return session_->AttachedWhenPrepared(); }
   FinishAnswer FinishPrepared(adapters::Decision decision, const Evidence& evidence,
-                              adapters::JournalWord journal) override {
+                              adapters::JournalState journal) override {
     return Measure(metrics_,
                    decision == adapters::Decision::kCommit ? Verb::kCommit : Verb::kRollback,
                    [&] { return session_->FinishPrepared(decision, evidence, journal); });
@@ -160,14 +160,14 @@ class MeasuredFinishSession final : public adapters::FinishSession {
       : session_(std::move(session)), metrics_(metrics) {}
 
   FinishAnswer Commit(const Gid& gid, const Evidence& evidence,
-                      adapters::JournalWord journal) override {
+                      adapters::JournalState journal) override {
     return Measure(metrics_, Verb::kCommit,
                    [&] { return session_->Commit(gid, evidence, journal); });
   }
   FinishAnswer Rollback(const Gid& gid, const Evidence& evidence) override {
     return Measure(metrics_, Verb::kRollback, [&] { return session_->Rollback(gid, evidence); });
   }
-  size_t TakesAtOnce() const override { return session_->TakesAtOnce(); }
+  size_t BatchSizeMax() const override { return session_->BatchSizeMax(); }
   std::vector<FinishAnswer> FinishAll(const std::vector<adapters::FinishOrder>& orders) override {
     const auto begin = std::chrono::steady_clock::now();
     std::vector<FinishAnswer> answers = session_->FinishAll(orders);
@@ -191,7 +191,7 @@ class MeasuredFinishSession final : public adapters::FinishSession {
   Status CheckRole(const std::string& role) override { return session_->CheckRole(role); }
   bool SeesProbeFinding() const override { return session_->SeesProbeFinding(); }
   Status Forget(const std::vector<Gid>& gids) override { return session_->Forget(gids); }
-  Result<std::vector<Gid>> Unforgotten() override { return session_->Unforgotten(); }
+  Result<std::vector<Gid>> OldWitnesses() override { return session_->OldWitnesses(); }
   Result<std::vector<branch::LockWait>> LockWaits() override {
     return Measure(metrics_, Verb::kLockWaits, [&] { return session_->LockWaits(); });
   }

@@ -57,7 +57,7 @@ std::string Why(const WorkError& error) {
 
 }  // namespace
 
-QueryDesk::~QueryDesk() {
+QueryPool::~QueryPool() {
   Stop();
   std::vector<std::thread> threads;
   {
@@ -67,7 +67,7 @@ QueryDesk::~QueryDesk() {
   for (std::thread& thread : threads) thread.join();
 }
 
-void QueryDesk::Stop() {
+void QueryPool::Stop() {
   std::set<std::shared_ptr<Snapshot>> asked;
   {
     MutexLock lock(mutex_);
@@ -78,7 +78,7 @@ void QueryDesk::Stop() {
   for (const auto& snapshot : asked) snapshot->Cancel();
 }
 
-void QueryDesk::Post(Query query) {
+void QueryPool::Post(Query query) {
   {
     MutexLock lock(mutex_);
     if (stopped_) return;
@@ -96,7 +96,7 @@ void QueryDesk::Post(Query query) {
                           " other queries and its queue is full: retry later"});
 }
 
-void QueryDesk::Run() {
+void QueryPool::Run() {
   while (true) {
     Query query;
     {
@@ -112,7 +112,7 @@ void QueryDesk::Run() {
   }
 }
 
-void QueryDesk::Answer(const Query& query) {
+void QueryPool::Answer(const Query& query) {
   auto taken = manager_.TakeSnapshot(query.limit, query.of_primary);
   if (const auto* error = std::get_if<WorkError>(&taken)) {
     return Tell(query, {.problem = Why(*error)});
@@ -135,7 +135,7 @@ void QueryDesk::Answer(const Query& query) {
   TellRows(query, std::get<ResultSet>(std::move(answer)), snapshot->TimeZone());
 }
 
-void QueryDesk::TellRows(const Query& query, ResultSet result, const std::string& time_zone) {
+void QueryPool::TellRows(const Query& query, ResultSet result, const std::string& time_zone) {
   link::QueryTold part;
   for (adapters::Column& column : result.columns) {
     part.rows.columns.push_back({std::move(column.name), std::move(column.type), time_zone});
@@ -160,7 +160,7 @@ void QueryDesk::TellRows(const Query& query, ResultSet result, const std::string
   Tell(query, std::move(part));
 }
 
-void QueryDesk::Tell(const Query& query, link::QueryTold told) {
+void QueryPool::Tell(const Query& query, link::QueryTold told) {
   told.request = query.id;
   driver_.Post(QueryNews{.from = query.from, .told = std::move(told)});
 }

@@ -18,7 +18,7 @@
 
 namespace assent::agent {
 
-class QueryDesk {
+class QueryPool {
  public:
   static constexpr size_t kAtOnce = 4;
   static constexpr size_t kWaitingMax = 16;
@@ -33,9 +33,9 @@ class QueryDesk {
   };
 
   // `manager` and `driver` must outlive it.
-  QueryDesk(adapters::ResourceManager& manager, EventInbox& driver)
+  QueryPool(adapters::ResourceManager& manager, EventInbox& driver)
       : manager_(manager), driver_(driver) {}
-  ~QueryDesk();
+  ~QueryPool();
 
   // QueryNews follows. Thread-safe.
   void Post(Query query) EXCLUDES(mutex_);

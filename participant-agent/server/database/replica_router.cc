@@ -68,7 +68,7 @@ class RoutedWorkSession final : public WorkSession {
   bool AttachedWhenPrepared() const override { return primary_->AttachedWhenPrepared(); }
   adapters::FinishAnswer FinishPrepared(adapters::Decision decision,
                                         const adapters::Evidence& evidence,
-                                        adapters::JournalWord journal) override {
+                                        adapters::JournalState journal) override {
     return primary_->FinishPrepared(decision, evidence, journal);
   }
 

@@ -11,8 +11,8 @@
 namespace assent::agent {
 namespace {
 
-using adapters::Hindrance;
-using adapters::LogPlace;
+using adapters::LogPosition;
+using adapters::ReplicaProblem;
 
 constexpr char kCatchUp[] =
     "check that replication is running and keeping up, or raise replica_lag_max_ms; the replica is "
@@ -23,7 +23,7 @@ std::string InMilliseconds(Duration time) {
          " ms";
 }
 
-Hindrance Lagging(const LogPlace& replayed, const LogPlace& written, Duration lag_max) {
+ReplicaProblem Lagging(const LogPosition& replayed, const LogPosition& written, Duration lag_max) {
   constexpr size_t kShownMax = 200;
   return {.found = "the replica is not known to have reached the primary's position of " +
                    InMilliseconds(lag_max) + " ago: the replica is at " +
@@ -67,13 +67,13 @@ void ReplicaSet::Release(size_t index) {
 void ReplicaSet::Refused(size_t index, const adapters::WorkError& error) {
   MutexLock lock(mutex_);
   choice_.Refused(index, std::chrono::steady_clock::now());
-  news_[index].refusal = adapters::ReplicaHindrance(error);
+  news_[index].refusal = adapters::ProblemOfReplica(error);
 }
 
 std::vector<adapters::Finding> ReplicaSet::Findings() {
   std::vector<adapters::Finding> findings;
   for (size_t i = 0; i < replicas_.size(); ++i) {
-    if (std::optional<Hindrance> why = WhyNoWork(i)) {
+    if (std::optional<ReplicaProblem> why = WhyNoWork(i)) {
       findings.push_back({.name = "replica " + replicas_[i].address,
                           .value = "not in use: " + why->found,
                           .remedy = std::move(why->remedy)});
@@ -82,14 +82,14 @@ std::vector<adapters::Finding> ReplicaSet::Findings() {
   return findings;
 }
 
-std::optional<Hindrance> ReplicaSet::WhyNoWork(size_t index) {
+std::optional<ReplicaProblem> ReplicaSet::WhyNoWork(size_t index) {
   MutexLock lock(mutex_);
   const MonotonicTime now = std::chrono::steady_clock::now();
   if (choice_.TakesWork(index, now)) return std::nullopt;
-  const News& news = news_[index];
+  const ReplicaStatus& news = news_[index];
   if (news.looked.has_value()) return news.looked;
   if (choice_.Rests(index, now)) return news.refusal;
-  return Hindrance{
+  return ReplicaProblem{
       .found =
           "the replica or the primary has not responded in the last " + InMilliseconds(lag_max_),
       .remedy =
@@ -103,8 +103,8 @@ void ReplicaSet::Watch(size_t index) {
   RetryPause retry;
   Duration pause{};
   do {
-    const std::optional<Hindrance> hindrance = Look(index);
-    const std::optional<Hindrance> why = WhyNoWork(index);
+    const std::optional<ReplicaProblem> hindrance = Look(index);
+    const std::optional<ReplicaProblem> why = WhyNoWork(index);
     const std::string remedy = why.has_value() ? why->remedy : "";
     const bool early =
         !told.has_value() && remedy == kCatchUp && std::chrono::steady_clock::now() < lag_shows;
@@ -115,32 +115,32 @@ void ReplicaSet::Watch(size_t index) {
     pause = look_every_;
     if (hindrance.has_value()) {
       pause = std::max(pause,
-                       retry.After(hindrance->needs_person ? Trouble::kRefused : Trouble::kAway));
+                       retry.After(hindrance->needs_operator ? Trouble::kRefused : Trouble::kAway));
     } else {
       retry.Reset();
     }
   } while (Wait(pause));
 }
 
-std::optional<Hindrance> ReplicaSet::Look(size_t index) {
+std::optional<ReplicaProblem> ReplicaSet::Look(size_t index) {
   adapters::Replica& replica = *replicas_[index].adapter;
-  const auto lose = [&](const Hindrance& why) {
+  const auto lose = [&](const ReplicaProblem& why) {
     MutexLock lock(mutex_);
     choice_.Lost(index);
     return news_[index].looked = why;
   };
   const auto replica_told = replica.Replayed();
-  if (const auto* why = std::get_if<Hindrance>(&replica_told)) return lose(*why);
+  if (const auto* why = std::get_if<ReplicaProblem>(&replica_told)) return lose(*why);
   const MonotonicTime asked = std::chrono::steady_clock::now();
   const auto primary_told = replica.Written();
-  if (const auto* why = std::get_if<Hindrance>(&primary_told)) {
+  if (const auto* why = std::get_if<ReplicaProblem>(&primary_told)) {
     // The last measurement of the replica remains valid, but ages.
     MutexLock lock(mutex_);
     return news_[index].looked = *why;
   }
-  const LogPlace& replayed = std::get<LogPlace>(replica_told);
-  const LogPlace& written = std::get<LogPlace>(primary_told);
-  if (const auto why = replica.WhyStranger(replayed, written)) return lose(*why);
+  const LogPosition& replayed = std::get<LogPosition>(replica_told);
+  const LogPosition& written = std::get<LogPosition>(primary_told);
+  if (const auto why = replica.WhyNotReplica(replayed, written)) return lose(*why);
 
   MutexLock lock(mutex_);
   choice_.Looked(index, asked, written.position, [&](const std::string& position) {
@@ -162,15 +162,15 @@ bool ReplicaSet::Wait(Duration pause) {
   return !stopping_;
 }
 
-void ReplicaSet::Tell(size_t index, const std::optional<Hindrance>& why) const {
+void ReplicaSet::Tell(size_t index, const std::optional<ReplicaProblem>& why) const {
   const std::string& address = replicas_[index].address;
   if (!why.has_value()) {
     return LogInfo("replica_fresh", {{"resource", resource_}, {"replica", address}});
   }
-  LogWarning(why->needs_person ? "replica_unfit" : "replica_stale", {{"resource", resource_},
-                                                                     {"replica", address},
-                                                                     {"why", why->found},
-                                                                     {"remedy", why->remedy}});
+  LogWarning(why->needs_operator ? "replica_unfit" : "replica_stale", {{"resource", resource_},
+                                                                       {"replica", address},
+                                                                       {"why", why->found},
+                                                                       {"remedy", why->remedy}});
 }
 
 }  // namespace assent::agent

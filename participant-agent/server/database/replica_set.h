@@ -50,18 +50,18 @@ class ReplicaSet {
   std::vector<adapters::Finding> Findings() EXCLUDES(mutex_);
 
  private:
-  struct News {
-    std::optional<adapters::Hindrance> looked;  // From the last check; nullopt if fresh.
-    adapters::Hindrance refusal;                // The last failure of a work session.
+  struct ReplicaStatus {
+    std::optional<adapters::ReplicaProblem> looked;  // From the last check; nullopt if fresh.
+    adapters::ReplicaProblem refusal;                // The last failure of a work session.
   };
 
   void Watch(size_t index) EXCLUDES(mutex_);
   // Returns nullopt if the replica could be compared with its primary.
-  std::optional<adapters::Hindrance> Look(size_t index) EXCLUDES(mutex_);
+  std::optional<adapters::ReplicaProblem> Look(size_t index) EXCLUDES(mutex_);
   // False: the set is being stopped.
   bool Wait(Duration pause) EXCLUDES(mutex_);
-  std::optional<adapters::Hindrance> WhyNoWork(size_t index) EXCLUDES(mutex_);
-  void Tell(size_t index, const std::optional<adapters::Hindrance>& why) const;
+  std::optional<adapters::ReplicaProblem> WhyNoWork(size_t index) EXCLUDES(mutex_);
+  void Tell(size_t index, const std::optional<adapters::ReplicaProblem>& why) const;
   void Release(size_t index) EXCLUDES(mutex_);
   void Refused(size_t index, const adapters::WorkError& error) EXCLUDES(mutex_);
 
@@ -71,7 +71,7 @@ class ReplicaSet {
   CondVar stopped_;
   bool stopping_ GUARDED_BY(mutex_) = false;
   ReplicaChoice choice_ GUARDED_BY(mutex_);
-  std::vector<News> news_ GUARDED_BY(mutex_);
+  std::vector<ReplicaStatus> news_ GUARDED_BY(mutex_);
   const Duration lag_max_;
   const Duration look_every_;
   std::vector<std::thread> threads_;

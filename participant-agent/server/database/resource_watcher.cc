@@ -66,10 +66,10 @@ void ResourceWatcher::DeleteWitnesses() {
   (void)session_->Forget(forgotten);
 }
 
-std::vector<Gid> ResourceWatcher::Unforgotten(bool ask_all) {
+std::vector<Gid> ResourceWatcher::OldWitnesses(bool ask_all) {
   const MonotonicTime now = std::chrono::steady_clock::now();
   if (!ask_all && now < reads_witnesses_) return {};
-  auto stayed = session_->Unforgotten();
+  auto stayed = session_->OldWitnesses();
   // There may be more: cleanup must keep up with services that write many rows.
   const bool more = stayed.ok() && !stayed->empty();
   reads_witnesses_ = more ? now : now + kWitnessesReadEvery;
@@ -165,7 +165,7 @@ Trouble ResourceWatcher::List(bool ask_all) {
                               .listed = *std::move(listed),
                               .began = began,
                               .ask_all = ask_all,
-                              .unforgotten = Unforgotten(ask_all)});
+                              .unforgotten = OldWitnesses(ask_all)});
   DeleteWitnesses();
   if (std::exchange(review_due_, false)) losses_.LookSoon();
   return Trouble::kNone;

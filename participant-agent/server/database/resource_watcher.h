@@ -41,7 +41,7 @@ class ResourceWatcher {
   Trouble Probe(bool* reached);
   Trouble List(bool ask_all);
   // The overdue witnesses, read periodically and for a new leader.
-  std::vector<Gid> Unforgotten(bool ask_all);
+  std::vector<Gid> OldWitnesses(bool ask_all);
   void DeleteWitnesses() EXCLUDES(mutex_);
   Trouble Unreachable(Trouble trouble, std::string detail, bool standby = false);
   // Waits for `pause` or, if `asked_is_enough`, for a request. Returns false after Stop.

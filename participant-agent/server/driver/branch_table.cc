@@ -96,7 +96,7 @@ void BranchTable::OnNewLeader(const Peer& peer) {
     if (left || gid.gtrid.epoch < peer.term) Step(gid, live, LaterEpochAnnounced{});
     // The previous leader may not have known that the transaction has ended.
     live.rollback = {};
-    Step(gid, live, LeaderCame{});
+    Step(gid, live, LeaderConnected{});
     // The abort may have been lost with the link, and its locks would stay until the deadline.
     // (An app-held one holds none here, and is asked about when its database lists it.)
     if (live.core.phase() == Branch::Phase::kOpen && !live.core.app_held()) {
@@ -109,7 +109,7 @@ bool BranchTable::TakeRollbackProof(const link::InquiryReply& reply, bool latest
   const auto it = live_.find(reply.gid);
   if (it == live_.end() || !it->second.rollback.asked()) return false;
   if (it->second.rollback.Answered(reply.answer, latest, knows_ends)) {
-    Step(reply.gid, it->second, LeaderCame{});  // Repeats the withheld report.
+    Step(reply.gid, it->second, LeaderConnected{});  // Repeats the withheld report.
   }
   return true;
 }
@@ -121,7 +121,7 @@ void BranchTable::Relisted(const Gid& gid, Resource& resource) {
     if (live->core.remembers_session()) app = live->app;
   }
   live_.erase(gid);
-  if (journal_.WordOn(gid) != JournalWord::kNothing) claims_.CommitUndone(gid);
+  if (journal_.WordOn(gid) != JournalState::kNothing) claims_.CommitUndone(gid);
   journal_.EraseWord(gid);
   claims_.ListedAgain(gid);
   // It was probably prepared after its abort. The rollback needs the session that may hold it;
@@ -281,7 +281,7 @@ void BranchTable::Perform(const Gid& gid, LiveBranch&, const SendLost& action) {
   leader->lost.push_back({.gid = gid, .failure = action.refusal});
 }
 
-void BranchTable::Perform(const Gid& gid, LiveBranch&, const WriteWill&) {
+void BranchTable::Perform(const Gid& gid, LiveBranch&, const WriteCommitIntent&) {
   ASSENT_FAILPOINT("agent.will.before");
   journal_.Will(gid);
   ASSENT_FAILPOINT("agent.will.after");
@@ -294,7 +294,7 @@ void BranchTable::Perform(const Gid& gid, LiveBranch& live, const WriteDone& act
   live.resource->database().Committed(gid, live.core.evidence());
 }
 
-void BranchTable::Perform(const Gid& gid, LiveBranch&, const EraseWill&) {
+void BranchTable::Perform(const Gid& gid, LiveBranch&, const EraseCommitIntent&) {
   journal_.EraseWord(gid);
 }
 

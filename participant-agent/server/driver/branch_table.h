@@ -52,7 +52,7 @@ class BranchTable {
   };
 
   BranchTable(const Options& options, Journal& journal, const Clock& clock, Timers& timers,
-              Coordinators& coordinators, Resources& resources, VoterSeats& seats,
+              Coordinators& coordinators, Resources& resources, VoterTable& seats,
               Listener& listener)
       : options_(options),
         journal_(journal),
@@ -112,9 +112,9 @@ class BranchTable {
   void Perform(const Gid& gid, LiveBranch& live, const ReleaseSession& action);
   void Perform(const Gid& gid, LiveBranch& live, const SendVote& action);
   void Perform(const Gid& gid, LiveBranch& live, const SendLost& action);
-  void Perform(const Gid& gid, LiveBranch& live, const WriteWill& action);
+  void Perform(const Gid& gid, LiveBranch& live, const WriteCommitIntent& action);
   void Perform(const Gid& gid, LiveBranch& live, const WriteDone& action);
-  void Perform(const Gid& gid, LiveBranch& live, const EraseWill& action);
+  void Perform(const Gid& gid, LiveBranch& live, const EraseCommitIntent& action);
   void Perform(const Gid& gid, LiveBranch& live, const FinishOnSession& action);
   void Perform(const Gid& gid, LiveBranch& live, const FinishInPool& asked);
   void Perform(const Gid& gid, LiveBranch& live, const ReachDatabase& action);
@@ -129,7 +129,7 @@ class BranchTable {
   Timers& timers_;
   Coordinators& coordinators_;
   Resources& resources_;
-  VoterSeats& seats_;
+  VoterTable& seats_;
   Listener& listener_;
   std::unordered_map<Gid, LiveBranch> live_;
   std::deque<Gid> retired_;  // Finished branches, oldest first.

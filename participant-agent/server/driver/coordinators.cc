@@ -96,7 +96,7 @@ bool Coordinators::SetLeadership(const CoordinatorLink* from,
   peer.leader = leadership.leader;
   peer.term = leadership.term;
   if (peer.leader) {
-    binding_.LeaderCame(peer.term, peer.group);
+    binding_.LeaderConnected(peer.term, peer.group);
     // An older leader reports neither its gtrids nor that applications finish branches.
     if (leadership.next_seq.has_value()) {
       journal_.LeaderSeen({.cluster = journal_.pin()->cluster,

@@ -27,7 +27,7 @@ class DedupLog {
 
  private:
   const Clock& clock_;
-  News news_;
+  LogDeduplicator news_;
 };
 
 }  // namespace assent::agent

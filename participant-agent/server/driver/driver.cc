@@ -147,7 +147,7 @@ void Driver::On(LinkWelcomed& event) {
   coordinators_.Discover(*peer, event.welcome);
 }
 
-void Driver::On(LinkSaid& event) {
+void Driver::On(LinkMessage& event) {
   const Peer* from = coordinators_.Accepted(event.from);
   if (from == nullptr) return;
   const Peer& peer = *from;

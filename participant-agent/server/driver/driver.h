@@ -15,7 +15,7 @@
 
 namespace assent::agent {
 
-class Driver final : private VoterSeats::Branches, private BranchTable::Listener {
+class Driver final : private VoterTable::Branches, private BranchTable::Listener {
  public:
   using BatchRunner =
       std::function<void(const link::BatchPart&, const std::function<void(link::BatchPartDone)>&)>;
@@ -75,13 +75,13 @@ class Driver final : private VoterSeats::Branches, private BranchTable::Listener
   void On(RollbackDone& event);
   void On(VotersReplied& event);
   void On(LinkWelcomed& event);
-  void On(LinkSaid& event);
+  void On(LinkMessage& event);
   void On(ResourceProbed& event);
   void On(ResourceUnreachable& event);
   void On(ResourceListed& event);
   void On(HistoryChecked& event);
 
-  // VoterSeats::Branches
+  // VoterTable::Branches
   bool IsUnasked(const Gid& gid) override;
   void GiveUp(const Gid& gid) override { branches_.Deliver(gid, LaterEpochAnnounced{}); }
   void End(const Gid& gid, quorum::Value outcome) override;
@@ -102,7 +102,7 @@ class Driver final : private VoterSeats::Branches, private BranchTable::Listener
   PolicySync policy_{journal_, log_, coordinators_};
   OwnerChecks owners_{clock_, coordinators_};
   Resources resources_;
-  VoterSeats seats_;
+  VoterTable seats_;
   BranchTable branches_;
   Openings openings_;
   StatementCalls statements_;

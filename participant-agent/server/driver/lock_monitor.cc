@@ -8,7 +8,7 @@ namespace {
 
 // Interprets an error of FinishSession::LockWaits.
 LockWatch::Failure FailureOf(Code code) {
-  if (code == Code::kUnavailable) return LockWatch::Failure::kPassing;
+  if (code == Code::kUnavailable) return LockWatch::Failure::kTransient;
   return code == Code::kAborted ? LockWatch::Failure::kTooSoon : LockWatch::Failure::kRefused;
 }
 

@@ -25,7 +25,7 @@ class LockMonitor {
   MonotonicTime Tick(MonotonicTime now);
   void Ask(link::LocksAsked asked, uint32_t group);
   void On(LocksRead& event);
-  void OnNewLeader(const std::string& resource) { watches_.at(resource).LeaderCame(); }
+  void OnNewLeader(const std::string& resource) { watches_.at(resource).LeaderConnected(); }
   // Cancels the waiting statement of a deadlock victim on an application's session.
   void EndWait(Resource& resource, const std::string& connection_id, const Gtrid& gtrid);
 

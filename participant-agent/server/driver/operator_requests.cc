@@ -142,7 +142,7 @@ std::vector<link::BranchFact> OperatorRequests::FactsFor(const link::InspectAske
     }
   };
   for (const auto& [gid, word] : journal_.words()) {
-    add({gid, word == JournalWord::kDone ? FactKind::kCommitted : FactKind::kCommitOrdered});
+    add({gid, word == JournalState::kDone ? FactKind::kCommitted : FactKind::kCommitOrdered});
   }
   for (const auto& [gid, voter] : seats_.all()) add(FactOfVoter(gid, voter));
   for (const Gid& gid : journal_.coverage().later_attempts()) add({gid, FactKind::kExists});

@@ -8,7 +8,7 @@ namespace assent::agent {
 class OperatorRequests {
  public:
   OperatorRequests(const Options& options, Journal& journal, const Clock& clock,
-                   Coordinators& coordinators, Resources& resources, VoterSeats& seats,
+                   Coordinators& coordinators, Resources& resources, VoterTable& seats,
                    BranchTable& branches, HealthReporter& health)
       : options_(options),
         journal_(journal),
@@ -36,7 +36,7 @@ class OperatorRequests {
   const Clock& clock_;
   Coordinators& coordinators_;
   Resources& resources_;
-  VoterSeats& seats_;
+  VoterTable& seats_;
   BranchTable& branches_;
   HealthReporter& health_;
 };

@@ -91,14 +91,15 @@ void Orders::Finish(const link::FinishOrder& order) {
   const std::string listed = resource->scan().EvidenceOf(gid);
   if (order.commit) {
     if (order.missing) branches_.NoteMissing(gid);
-    branches_.Deliver(gid, CommitTold{.evidence = order.evidence, .listed = listed});
+    branches_.Deliver(gid, CommitReceived{.evidence = order.evidence, .listed = listed});
   } else {
     const bool late = clock_.Now() + kDeadlineNear >= live->deadline;
     if (late && live->core.working()) branches_.Deliver(gid, DeadlinePassed{});
-    branches_.Deliver(gid, AbortTold{.evidence = order.evidence,
-                                     .listed = listed,
-                                     .grace = live->core.app_finishes() && resource->TiesPrepared(),
-                                     .deadlock = order.deadlock});
+    branches_.Deliver(gid,
+                      AbortReceived{.evidence = order.evidence,
+                                    .listed = listed,
+                                    .grace = live->core.app_finishes() && resource->TiesPrepared(),
+                                    .deadlock = order.deadlock});
     if (order.deadlock && order.app_held.has_value()) {
       locks_.EndWait(*resource, order.app_held->connection_id, gid.gtrid);
     }

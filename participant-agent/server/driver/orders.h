@@ -10,7 +10,7 @@ namespace assent::agent {
 class Orders {
  public:
   Orders(const Options& options, Journal& journal, const Clock& clock, DedupLog& log,
-         Coordinators& coordinators, Resources& resources, VoterSeats& seats, BranchTable& branches,
+         Coordinators& coordinators, Resources& resources, VoterTable& seats, BranchTable& branches,
          LockMonitor& locks)
       : options_(options),
         journal_(journal),
@@ -39,7 +39,7 @@ class Orders {
   DedupLog& log_;
   Coordinators& coordinators_;
   Resources& resources_;
-  VoterSeats& seats_;
+  VoterTable& seats_;
   BranchTable& branches_;
   LockMonitor& locks_;
 };

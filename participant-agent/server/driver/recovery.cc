@@ -102,7 +102,7 @@ void Recovery::Answered(const link::InquiryReply& answer, bool latest) {
           LogLevel::kError, "left_prepared", text,
           {{"gid", text},
            {"answer", answer.answer == AgentAnswer::kHazard ? "HAZARD" : "FOREIGN"},
-           {"inspect", resource->kind().hand_sql(gid).inspect},
+           {"inspect", resource->kind().manual_sql(gid).inspect},
            {"remedy",
             "the decision is unknown: compare the databases, then finish the branch manually"}});
       return;
@@ -122,7 +122,7 @@ void Recovery::Answered(const link::InquiryReply& answer, bool latest) {
 void Recovery::AnswerAbsent(const Peer& peer, const Gid& gid) {
   const auto state = branches_.claims().Of(gid, CoreOf(gid), journal_.WordOn(gid));
   if (!state.has_value()) return;
-  if (journal_.WordOn(gid) == JournalWord::kWill) {
+  if (journal_.WordOn(gid) == JournalState::kWill) {
     LogWarning("commit_unconfirmed", {{"gtrid", ToString(gid.gtrid)}, {"gid", ToString(gid)}});
   }
   coordinators_.To(peer).claims.push_back({gid, *state});

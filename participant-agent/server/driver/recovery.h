@@ -9,7 +9,7 @@ namespace assent::agent {
 class Recovery {
  public:
   Recovery(Journal& journal, const Clock& clock, DedupLog& log, Coordinators& coordinators,
-           Resources& resources, VoterSeats& seats, BranchTable& branches, Orders& orders)
+           Resources& resources, VoterTable& seats, BranchTable& branches, Orders& orders)
       : journal_(journal),
         clock_(clock),
         log_(log),
@@ -36,7 +36,7 @@ class Recovery {
   DedupLog& log_;
   Coordinators& coordinators_;
   Resources& resources_;
-  VoterSeats& seats_;
+  VoterTable& seats_;
   BranchTable& branches_;
   Orders& orders_;
 };

@@ -120,7 +120,7 @@ std::optional<CallError> Resources::ReserveSession(const std::string& name, cons
                                   " branches open on resource " + name +
                                   " and holds all of its sessions (the agent's sessions_max); use "
                                   "the open branches, or raise sessions_max"};
-    case SessionShares::Answer::kInVain:
+    case SessionShares::Answer::kDeadlock:
       return CallError{.code = Code::kAborted,
                        .reason = Reason::kLimit,
                        .message = "all " + all +

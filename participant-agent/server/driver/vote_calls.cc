@@ -44,7 +44,7 @@ void VoteCalls::On(LooksDone& event) {
     const bool away = status.code() == Code::kUnavailable;
     log_.Write(away ? LogLevel::kDebug : LogLevel::kError, "look_failed", event.resource + "/look",
                {{"resource", event.resource}, {"error", status.message()}});
-    LookFailed failed;
+    LookupFailed failed;
     if (!away) {
       failed.refusal = {.cause = status.code() == Code::kPermissionDenied ? Cause::kPermission
                                                                           : Cause::kConfiguration,

@@ -88,7 +88,7 @@ bool LinkStream::Hear(v1::CoordinatorMessage& message) {
                {{"coordinator", owner_.link->target()}, {"problem", problem}});
   }
   if (!read.output.empty()) {
-    owner_.driver.Post(LinkSaid{.from = owner_.link, .said = std::move(read.output)});
+    owner_.driver.Post(LinkMessage{.from = owner_.link, .said = std::move(read.output)});
   }
   return true;
 }

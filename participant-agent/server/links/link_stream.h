@@ -16,8 +16,8 @@
 
 namespace assent::agent {
 
-// Posts LinkWelcomed, then LinkSaid for each non-empty message, then LinkDown, all on behalf of its
-// link. Posts nothing if no welcome arrives. Thread-safe.
+// Posts LinkWelcomed, then LinkMessage for each non-empty message, then LinkDown, all on behalf of
+// its link. Posts nothing if no welcome arrives. Thread-safe.
 class LinkStream {
  public:
   // All outlive the stream.

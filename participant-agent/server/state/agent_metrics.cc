@@ -102,7 +102,7 @@ void AgentMetrics::SetJournal(const Journal& journal) {
   journal_remembered_.Set(static_cast<int64_t>(journal.remembered()));
 }
 
-void AgentMetrics::SetVotes(const VoterSeats& seats) {
+void AgentMetrics::SetVotes(const VoterTable& seats) {
   votes_.Set(static_cast<int64_t>(seats.all().size()));
   ballots_.SetTotal(seats.counts().ballots);
   ended_committed_.SetTotal(seats.counts().committed);
@@ -189,8 +189,7 @@ void AgentMetrics::ExposeVerbs(metrics::Page& page) const {
 
 std::vector<std::string> AgentMetrics::WhyNotServing() const {
   std::vector<std::string> reasons;
-  if (linked_to_leader.value() == 0)
-    reasons.push_back("not connected to a coordinator leader");
+  if (linked_to_leader.value() == 0) reasons.push_back("not connected to a coordinator leader");
   for (const auto& [name, resource] : resources_) {
     if (std::string why = resource->WhyNot(); !why.empty()) reasons.push_back(std::move(why));
   }

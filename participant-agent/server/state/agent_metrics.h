@@ -94,7 +94,7 @@ class AgentMetrics {
   metrics::Gauge linked_to_leader;  // 0 or 1.
   // Copies the journal's counters. Driver thread only.
   void SetJournal(const Journal& journal);
-  void SetVotes(const VoterSeats& seats);
+  void SetVotes(const VoterTable& seats);
 
   // Adds everything to `page`. Any thread.
   void Expose(metrics::Page& page) const;

@@ -9,7 +9,7 @@
 namespace assent::agent {
 
 // Connects after SetHello, and reconnects whenever the connection ends. The driver receives
-// LinkWelcomed, then LinkSaid, then LinkDown, or no event if no welcome arrives. Never blocks on
+// LinkWelcomed, then LinkMessage, then LinkDown, or no event if no welcome arrives. Never blocks on
 // the network.
 class CoordinatorLink {
  public:

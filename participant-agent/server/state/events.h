@@ -179,7 +179,7 @@ struct FinishDone {
   std::variant<FinishAnswered, DatabaseReached> answer;
 };
 
-// From the looker of a resource.
+// From the BranchLookupWorker of a resource.
 struct Look {
   adapters::AppHeldBranch branch;
   uint32_t attempt = 0;  // As in LookUp.
@@ -286,7 +286,7 @@ struct LinkWelcomed {
   CoordinatorLink* from = nullptr;
   AgentWelcome welcome;
 };
-struct LinkSaid {
+struct LinkMessage {
   CoordinatorLink* from = nullptr;
   AgentOutput said;
 };
@@ -312,9 +312,9 @@ using Event =
     std::variant<OpenAsked, ExecuteAsked, StreamAsked, EnlistAsked, VoteCalled, WorkDone,
                  PrepareDone, RollbackDone, FinishDone, LooksDone, RoleChecked, LocksRead,
                  SessionsRead, ResourceProbed, ResourceUnreachable, ResourceListed, BranchesMissing,
-                 InspectionDone, ExaminationDone, QueryNews, HistoryChecked, LinkWelcomed, LinkSaid,
-                 LinkDown, JournalForced, VotersAsked, VotersReplied, SealsAsked, OutboxChecked,
-                 OutboxCommandDone>;
+                 InspectionDone, ExaminationDone, QueryNews, HistoryChecked, LinkWelcomed,
+                 LinkMessage, LinkDown, JournalForced, VotersAsked, VotersReplied, SealsAsked,
+                 OutboxChecked, OutboxCommandDone>;
 using EventInbox = HelpedInbox<Event>;
 
 // The limit on queued service calls. The driver's other events are bounded by the number of

@@ -9,7 +9,7 @@
 
 namespace assent::agent {
 
-VoterSeats::VoterSeats(Journal& journal, Branches& branches)
+VoterTable::VoterTable(Journal& journal, Branches& branches)
     : journal_(journal), branches_(branches), random_(journal.agent_incarnation()) {
   for (const auto& [gid, seat] : journal.seats()) {
     for (const quorum::Entry& entry : seat.entries) seats_[gid].Replay(entry);
@@ -19,7 +19,7 @@ VoterSeats::VoterSeats(Journal& journal, Branches& branches)
 
 // ---- Votes --------------------------------------------------------------------------------------
 
-bool VoterSeats::Bind(const Gid& gid, const std::vector<quorum::VoterPlace>& voters) {
+bool VoterTable::Bind(const Gid& gid, const std::vector<quorum::VoterPlace>& voters) {
   unled_since_.try_emplace(gid.gtrid.group);
   quorum::Voter& voter = seats_[gid];
   if (const std::optional<quorum::Entry> entry = voter.Bind()) {
@@ -28,7 +28,7 @@ bool VoterSeats::Bind(const Gid& gid, const std::vector<quorum::VoterPlace>& vot
   return voter.may_vote();
 }
 
-void VoterSeats::Vote(const link::VoteCast& vote, std::function<void()> send) {
+void VoterTable::Vote(const link::VoteCast& vote, std::function<void()> send) {
   const Gid& gid = vote.gid;
   auto seat = seats_.find(gid);
   if (seat == seats_.end() || MutantOn(Mutant::kQuorumUnforcedVote)) return send();
@@ -41,12 +41,12 @@ void VoterSeats::Vote(const link::VoteCast& vote, std::function<void()> send) {
   if (vote.vote == link::Vote::kYes) journal_.Prepared(gid, vote.evidence);
 }
 
-void VoterSeats::Ask(const link::VoterAsked& asked, const Answered& answered) {
+void VoterTable::Ask(const link::VoterAsked& asked, const Answered& answered) {
   const Gid& gid = asked.gid;
   // After a repin an operator decides from the accepted proposals, so they must not change.
   if (journal_.IsOfOtherIncarnation(gid.gtrid) &&
       !std::holds_alternative<quorum::Told>(asked.request)) {
-    return answered({gid, quorum::NoWord{}});
+    return answered({gid, quorum::VoteUnknown{}});
   }
   auto seat = seats_.find(gid);
   // No voter has been told to forget a transaction that a coordinator still queries.
@@ -54,7 +54,7 @@ void VoterSeats::Ask(const link::VoterAsked& asked, const Answered& answered) {
       seat == seats_.end() && (branches_.IsUnasked(gid) ||
                                (asked.enlisted_in != 0 && journal_.GoesBackTo(asked.enlisted_in)));
   if (seat == seats_.end() && !unasked && !MutantOn(Mutant::kQuorumMissingRefuses)) {
-    return answered({gid, quorum::NoWord{}});
+    return answered({gid, quorum::VoteUnknown{}});
   }
   const quorum::Voter::Step step = seats_[gid].Take(asked.request);
   if (step.entry) journal_.Vote({.gid = gid, .entry = *step.entry, .voters = {}});
@@ -67,7 +67,7 @@ void VoterSeats::Ask(const link::VoterAsked& asked, const Answered& answered) {
   journal_.WhenVoteForced(gid, std::move(answer));
 }
 
-void VoterSeats::AskAll(const std::vector<link::VoterAsked>& asks,
+void VoterTable::AskAll(const std::vector<link::VoterAsked>& asks,
                         const std::function<void(std::vector<link::VoterReplied>)>& reply) {
   if (asks.empty()) return reply({});
   const auto replies = std::make_shared<std::vector<link::VoterReplied>>();
@@ -78,18 +78,18 @@ void VoterSeats::AskAll(const std::vector<link::VoterAsked>& asks,
   for (const link::VoterAsked& asked : asks) Ask(asked, collect);
 }
 
-void VoterSeats::Learn(const Gid& gid, quorum::Value outcome) {
+void VoterTable::Learn(const Gid& gid, quorum::Value outcome) {
   if (auto seat = seats_.find(gid); seat != seats_.end()) seat->second.Take(quorum::Told{outcome});
 }
 
-void VoterSeats::Forget(const Gid& gid) {
+void VoterTable::Forget(const Gid& gid) {
   seats_.erase(gid);
   const bool others = std::any_of(seats_.begin(), seats_.end(),
                                   [&](const auto& seat) { return seat.first.gtrid == gid.gtrid; });
   if (!others) terminations_.erase(gid.gtrid);
 }
 
-bool VoterSeats::IsReader(const Gid& gid) const {
+bool VoterTable::IsReader(const Gid& gid) const {
   auto seat = seats_.find(gid);
   return seat != seats_.end() && seat->second.reader();
 }
@@ -97,9 +97,9 @@ bool VoterSeats::IsReader(const Gid& gid) const {
 // ---- Without a coordinator ----------------------------------------------------------------------
 
 // The pause is random, since simultaneous proposers could preempt each other indefinitely.
-Duration VoterSeats::Pause() { return std::chrono::milliseconds(150 + random_() % 300); }
+Duration VoterTable::Pause() { return std::chrono::milliseconds(150 + random_() % 300); }
 
-MonotonicTime VoterSeats::Tick(MonotonicTime now, const std::function<bool(uint32_t)>& led) {
+MonotonicTime VoterTable::Tick(MonotonicTime now, const std::function<bool(uint32_t)>& led) {
   MonotonicTime next = MonotonicTime::max();
   if (peers_ == nullptr) return next;
   for (auto& [group, since] : unled_since_) {
@@ -110,7 +110,7 @@ MonotonicTime VoterSeats::Tick(MonotonicTime now, const std::function<bool(uint3
   return next;
 }
 
-MonotonicTime VoterSeats::Terminate(uint32_t group, MonotonicTime now) {
+MonotonicTime VoterTable::Terminate(uint32_t group, MonotonicTime now) {
   MonotonicTime next = MonotonicTime::max();
   for (const auto& [gid, voter] : seats_) {
     if (gid.gtrid.group != group) continue;
@@ -138,11 +138,11 @@ MonotonicTime VoterSeats::Terminate(uint32_t group, MonotonicTime now) {
   return next;
 }
 
-void VoterSeats::Flush() {
+void VoterTable::Flush() {
   for (auto& [address, asks] : std::exchange(gathered_, {})) peers_->Ask(address, std::move(asks));
 }
 
-void VoterSeats::Send(const Gtrid& gtrid, const std::vector<Termination::Ask>& asks) {
+void VoterTable::Send(const Gtrid& gtrid, const std::vector<Termination::Ask>& asks) {
   for (const Termination::Ask& ask : asks) {
     const Gid gid{gtrid, ask.voter};
     if (seats_.contains(gid)) {
@@ -153,14 +153,14 @@ void VoterSeats::Send(const Gtrid& gtrid, const std::vector<Termination::Ask>& a
   }
 }
 
-void VoterSeats::Take(const link::VoterReplied& reply) {
+void VoterTable::Take(const link::VoterReplied& reply) {
   auto it = terminations_.find(reply.gid.gtrid);
   if (it == terminations_.end() || it->second.outcome()) return;
   Send(it->first, it->second.Take(reply.gid.bqual, reply.answer));
   EndIfDecided(it->first, it->second);
 }
 
-void VoterSeats::EndIfDecided(const Gtrid& gtrid, Termination& termination) {
+void VoterTable::EndIfDecided(const Gtrid& gtrid, Termination& termination) {
   const std::vector<Termination::Ask> tell = termination.Tell();
   if (tell.empty()) return;
   const bool commit = *termination.outcome() == quorum::Value::kCommit;

@@ -19,7 +19,7 @@
 namespace assent::agent {
 
 // Not thread-safe: the driver thread only.
-class VoterSeats {
+class VoterTable {
  public:
   // Callbacks into the driver.
   class Branches {
@@ -34,7 +34,7 @@ class VoterSeats {
   };
   using Answered = std::function<void(link::VoterReplied)>;
 
-  VoterSeats(Journal& journal, Branches& branches);
+  VoterTable(Journal& journal, Branches& branches);
   // Without peers, this agent terminates no transaction without a coordinator.
   void AskWith(VoterPeers& peers) { peers_ = &peers; }
 

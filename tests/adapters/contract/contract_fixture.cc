@@ -204,10 +204,10 @@ Contract::Prepared Contract::PrepareAndClose(int id) {
 FinishAnswer Contract::End(WorkSession& session, Decision decision, const Gid& gid,
                            const Evidence& evidence) {
   if (session.AttachedWhenPrepared()) {
-    return session.FinishPrepared(decision, evidence, JournalWord::kNothing);
+    return session.FinishPrepared(decision, evidence, JournalState::kNothing);
   }
   auto finish = Finisher();
-  return decision == Decision::kCommit ? finish->Commit(gid, evidence, JournalWord::kNothing)
+  return decision == Decision::kCommit ? finish->Commit(gid, evidence, JournalState::kNothing)
                                        : finish->Rollback(gid, evidence);
 }
 

@@ -84,7 +84,7 @@ class Contract : public testing::TestWithParam<ServerUnderTest> {
   // Asks again while the answer is kTransient: a session that closed is not gone at once.
   static FinishAnswer Settled(const std::function<FinishAnswer()>& ask);
   static FinishAnswer Commit(FinishSession& finish, const Prepared& branch,
-                             JournalWord journal = JournalWord::kNothing) {
+                             JournalState journal = JournalState::kNothing) {
     return Settled([&] { return finish.Commit(branch.gid, branch.evidence, journal); });
   }
   static FinishAnswer Rollback(FinishSession& finish, const Prepared& branch) {

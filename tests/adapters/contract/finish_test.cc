@@ -76,11 +76,11 @@ TEST_P(Finishing, TwiceIsOnce) {
   }
   // The answer was lost, or the agent died after it: the journal knows.
   Prepared committed = PrepareAndClose(2);
-  EXPECT_EQ(Commit(*finish, committed, JournalWord::kWill).finish, Finish::kDone);
-  for (JournalWord journal : {JournalWord::kWill, JournalWord::kDone}) {
+  EXPECT_EQ(Commit(*finish, committed, JournalState::kWill).finish, Finish::kDone);
+  for (JournalState journal : {JournalState::kWill, JournalState::kDone}) {
     EXPECT_EQ(finish->Commit(committed.gid, committed.evidence, journal).finish, Finish::kDone);
   }
-  EXPECT_EQ(finish->Commit(committed.gid, committed.evidence, JournalWord::kNothing).finish,
+  EXPECT_EQ(finish->Commit(committed.gid, committed.evidence, JournalState::kNothing).finish,
             IfRemembered(Finish::kDone));
   EXPECT_EQ(N(2), 1);
 
@@ -98,8 +98,8 @@ TEST_P(Finishing, TwoAtOnceAgree) {
   for (int i = 1; i <= 15; ++i) {
     Prepared branch = PrepareAndClose();
     auto other = std::async(std::launch::async,
-                            [&] { return Commit(*one, branch, JournalWord::kWill).finish; });
-    EXPECT_EQ(Commit(*two, branch, JournalWord::kWill).finish, Finish::kDone);
+                            [&] { return Commit(*one, branch, JournalState::kWill).finish; });
+    EXPECT_EQ(Commit(*two, branch, JournalState::kWill).finish, Finish::kDone);
     EXPECT_EQ(other.get(), Finish::kDone);
     ASSERT_EQ(N(), i);
   }
@@ -126,7 +126,7 @@ void Finishing::ExpectHandsNoticed() {
   auto finish = Finisher();
   for (const Case& c : cases) {
     Prepared branch = PrepareAndClose();
-    const HandSql sql = server().kind().hand_sql(branch.gid);
+    const ManualSql sql = server().kind().manual_sql(branch.gid);
     EXPECT_EQ(Query(sql.inspect).size(), 1u);
     ByHand(c.commit_by_hand ? sql.commit : sql.rollback);
     for (int time = 0; time < 2; ++time) {
@@ -145,7 +145,7 @@ TEST_P(Finishing, AnUnknownGidIsNoSuccess) {
   FinishAnswer answer = Commit(*finish, unknown);
   EXPECT_EQ(answer.finish, Finish::kHazard) << answer;
   EXPECT_FALSE(answer.detail.empty());
-  EXPECT_EQ(Commit(*finish, unknown, JournalWord::kWill).finish, Finish::kDone);
+  EXPECT_EQ(Commit(*finish, unknown, JournalState::kWill).finish, Finish::kDone);
   EXPECT_EQ(Rollback(*finish, {.gid = NewGid()}).finish, Finish::kDone) << "nobody saw it prepared";
 }
 
@@ -153,7 +153,7 @@ TEST_P(Finishing, AbsenceOnAnotherServerProvesNothing) {
   Prepared branch = PrepareAndClose();
   EXPECT_EQ(Commit(*Finisher(), branch).finish, Finish::kDone);
   const Evidence elsewhere = Elsewhere(branch.evidence);
-  for (JournalWord journal : {JournalWord::kNothing, JournalWord::kWill, JournalWord::kDone}) {
+  for (JournalState journal : {JournalState::kNothing, JournalState::kWill, JournalState::kDone}) {
     FinishAnswer answer = Finisher()->Commit(branch.gid, elsewhere, journal);
     EXPECT_EQ(answer.finish, Finish::kTransient) << answer;
   }
@@ -176,7 +176,7 @@ TEST_P(Finishing, RecoverListsWhatIsOursAndNothingElse) {
   }
   EXPECT_THAT(Recovered(), UnorderedElementsAre(open.gid, closed.gid));
   for (const Gid& gid : foreign) {
-    EXPECT_NE(Finisher()->Commit(gid, "", JournalWord::kNothing).finish, Finish::kDone);
+    EXPECT_NE(Finisher()->Commit(gid, "", JournalState::kNothing).finish, Finish::kDone);
     (void)Finisher()->Rollback(gid, "");
   }
   EXPECT_EQ(PreparedCount(), 4u) << "others' are left alone";
@@ -202,7 +202,7 @@ TEST_P(Finishing, APreparedBranchSurvivesTheServer) {
   Execute(*open, Increment(2));
   auto finish = Finisher();
   server().Kill9();
-  FinishAnswer answer = finish->Commit(prepared.gid, prepared.evidence, JournalWord::kNothing);
+  FinishAnswer answer = finish->Commit(prepared.gid, prepared.evidence, JournalState::kNothing);
   EXPECT_EQ(answer.finish, Finish::kTransient) << answer;
   EXPECT_TRUE(answer.session_lost);
   PrepareAnswer vote = open->Prepare();
@@ -301,8 +301,9 @@ TEST_P(AppHeld, VotesYesForWhatIsPreparedAndNothingElse) {
   EXPECT_EQ(votes[4].error.cause, Cause::kMisuse) << votes[4];
   // The agent ends it, though the application's session lives.
   for (size_t i = 0; i < 2; ++i) {
-    FinishAnswer answer = Settled(
-        [&] { return Finisher()->Commit(asked[i].gid, votes[i].evidence, JournalWord::kNothing); });
+    FinishAnswer answer = Settled([&] {
+      return Finisher()->Commit(asked[i].gid, votes[i].evidence, JournalState::kNothing);
+    });
     EXPECT_EQ(answer.finish, Finish::kDone) << answer;
   }
   EXPECT_EQ(N(1) + N(2), 2);
@@ -313,7 +314,7 @@ TEST_P(AppHeld, AbsenceIsTheApplicationsOwnDoing) {
   Held held = HeldAndPrepared(1, /*finished_by_app=*/true);
   Evidence evidence = VoteYes(held.branch);
   ASSERT_TRUE(held.session->Run(StatementsOf(held.branch.gid).commit));
-  FinishAnswer answer = finish->Commit(held.branch.gid, evidence, JournalWord::kNothing);
+  FinishAnswer answer = finish->Commit(held.branch.gid, evidence, JournalState::kNothing);
   EXPECT_EQ(answer.finish, Finish::kDone) << answer;
   held = HeldAndPrepared(1, true);
   evidence = VoteYes(held.branch);

@@ -235,7 +235,7 @@ TEST_P(PromotingXa, BranchWithoutARowMakesAbsenceUnproven) {
   const auto finish = Finisher();
   const Evidence evidence = finish->SessionEvidence(member.branch);
 
-  const FinishAnswer answer = finish->Commit(member.branch.gid, evidence, JournalWord::kNothing);
+  const FinishAnswer answer = finish->Commit(member.branch.gid, evidence, JournalState::kNothing);
   EXPECT_EQ(answer.finish, Finish::kTransient) << answer;
   EXPECT_THAT(answer.detail, HasSubstr(member.Xid()));
   const auto inspected = resource().Inspect({.branches = {{member.branch.gid, evidence}}}).value();
@@ -307,7 +307,7 @@ TEST_P(PromotingXa, DecisionIsExecutedWhileDdlWaitsForTheTable) {
   const auto finish = Finisher(*restarted);
   EXPECT_TRUE(finish->Recover().ok());
   const FinishAnswer answer =
-      Settled([&] { return finish->Commit(member.branch.gid, evidence, JournalWord::kNothing); });
+      Settled([&] { return finish->Commit(member.branch.gid, evidence, JournalState::kNothing); });
   EXPECT_EQ(answer.finish, Finish::kDone) << answer;
   EXPECT_TRUE(optimized.get());
   EXPECT_EQ(N(), 1);
@@ -331,7 +331,7 @@ TEST_P(PromotingXa, ManualSqlUsesTheLocalName) {
   EXPECT_TRUE(branch::IsPrepared(inspected.at(0).found));
   EXPECT_THAT(inspected.at(0).evidence, HasSubstr(member.Xid()));
   const PreparedBranch listed = Finisher()->Recover().value().at(0);
-  EXPECT_TRUE(member.Send({HandSqlOf(server().kind(), listed.gid, listed.evidence).commit}));
+  EXPECT_TRUE(member.Send({ManualSqlOf(server().kind(), listed.gid, listed.evidence).commit}));
   EXPECT_EQ(N(), 1);
 }
 

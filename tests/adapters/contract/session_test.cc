@@ -147,11 +147,11 @@ TEST_P(Session, LostAfterTheVoteLeavesTheBranch) {
   KillSession(id);
   if (session->AttachedWhenPrepared()) {
     FinishAnswer answer =
-        session->FinishPrepared(Decision::kCommit, vote.evidence, JournalWord::kWill);
+        session->FinishPrepared(Decision::kCommit, vote.evidence, JournalState::kWill);
     EXPECT_EQ(answer.finish, Finish::kTransient) << answer;
     EXPECT_TRUE(answer.session_lost);
   }
-  EXPECT_EQ(Commit(*Finisher(), {gid, vote.evidence, nullptr}, JournalWord::kWill).finish,
+  EXPECT_EQ(Commit(*Finisher(), {gid, vote.evidence, nullptr}, JournalState::kWill).finish,
             Finish::kDone);
   EXPECT_EQ(N(), 1);
 }

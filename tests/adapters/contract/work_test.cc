@@ -85,7 +85,7 @@ TEST_P(Work, VerbsOutOfOrderAreMisuseAndHarmless) {
   PrepareAnswer vote = session->Prepare();
   EXPECT_EQ(vote.vote, Vote::kNo);
   EXPECT_EQ(vote.error.cause, Cause::kMisuse);
-  EXPECT_NE(session->FinishPrepared(Decision::kCommit, "", JournalWord::kNothing).finish,
+  EXPECT_NE(session->FinishPrepared(Decision::kCommit, "", JournalState::kNothing).finish,
             Finish::kDone);
   Start(*session);
   auto second = session->Start(NewGid(), {});
@@ -107,7 +107,8 @@ TEST_P(Work, ABranchThatIsTiedToItsSessionTakesNoMoreWork) {
     EXPECT_TRUE(branch.session->Rollback());
     EXPECT_EQ(PreparedCount(), 1u) << "Rollback must leave a prepared branch alone";
     // Nor can others end it.
-    for (JournalWord journal : {JournalWord::kNothing, JournalWord::kWill, JournalWord::kDone}) {
+    for (JournalState journal :
+         {JournalState::kNothing, JournalState::kWill, JournalState::kDone}) {
       FinishAnswer answer = Finisher()->Commit(branch.gid, branch.evidence, journal);
       EXPECT_EQ(answer.finish, Finish::kTransient) << answer;
       EXPECT_TRUE(answer.no_effect);
@@ -369,8 +370,8 @@ TEST_P(Work, ManySessionsWorkAtOnce) {
         if (vote.vote != Vote::kYes) continue;
         FinishAnswer answer =
             session->AttachedWhenPrepared()
-                ? session->FinishPrepared(Decision::kCommit, vote.evidence, JournalWord::kNothing)
-                : finish->Commit(gid, vote.evidence, JournalWord::kNothing);
+                ? session->FinishPrepared(Decision::kCommit, vote.evidence, JournalState::kNothing)
+                : finish->Commit(gid, vote.evidence, JournalState::kNothing);
         done += answer.finish == Finish::kDone ? 1 : 0;
       }
       return done;

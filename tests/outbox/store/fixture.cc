@@ -117,7 +117,7 @@ void Branch::End(adapters::Decision decision) {
   const adapters::Evidence evidence = std::exchange(prepared_, std::nullopt).value();
   const adapters::FinishAnswer answer =
       session_->AttachedWhenPrepared()
-          ? session_->FinishPrepared(decision, evidence, adapters::JournalWord::kNothing)
+          ? session_->FinishPrepared(decision, evidence, adapters::JournalState::kNothing)
           : Succeeded(resource_.OpenFinishSession())
                 ->End({.decision = decision, .gid = gid_, .evidence = evidence});
   EXPECT_EQ(answer.finish, adapters::Finish::kDone) << answer.detail;

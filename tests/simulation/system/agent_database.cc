@@ -163,7 +163,7 @@ AbsenceChecker::Alive AgentDatabase::Alive() const {
 }
 
 void AgentDatabase::FinishVia(const Gid& gid, agent::Decision decision, const std::string& evidence,
-                              agent::JournalWord word, SimDatabase::Via via,
+                              agent::JournalState word, SimDatabase::Via via,
                               std::function<void(std::optional<agent::FinishAnswered>)> then) {
   via.agent = agent_.incarnation();
   Ask<agent::FinishAnswered>(

@@ -81,7 +81,7 @@ class AgentDatabase final : public agent::Database {
   void Close(Slot& slot);
   AbsenceChecker::Alive Alive() const;
   void FinishVia(const Gid& gid, agent::Decision decision, const std::string& evidence,
-                 agent::JournalWord word, SimDatabase::Via via,
+                 agent::JournalState word, SimDatabase::Via via,
                  std::function<void(std::optional<agent::FinishAnswered>)> then);
   void Look(std::vector<agent::Look> looks);
   void ReadPosition(agent::CoordinatorLink* from, uint64_t id);

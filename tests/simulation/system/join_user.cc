@@ -180,7 +180,7 @@ void JoinUser::FinishHeld(Attempt& attempt, bool commit) {
     if (held.database->Alive(held.session)) via.session = held.session;
     const auto ended =
         held.database->Finish(held.gid, commit ? agent::Decision::kCommit : agent::Decision::kAbort,
-                              "", agent::JournalWord::kNothing, via);
+                              "", agent::JournalState::kNothing, via);
     if (commit && ended.finish == branch::Finish::kDone) report.gids.push_back(held.gid);
   }
   CloseSessions(attempt);

@@ -20,7 +20,7 @@ bool NameLookup::AnyUnidentified() {
 }
 
 agent::FinishAnswered NameLookup::Finish(const Gid& gid, agent::Decision decision,
-                                         std::string evidence, agent::JournalWord word,
+                                         std::string evidence, agent::JournalState word,
                                          const SimDatabase::Via& via) {
   const bool commit = decision == agent::Decision::kCommit;
   const std::string name = adapters::TakeLocalName(&evidence);
@@ -56,7 +56,7 @@ std::optional<std::string> NameLookup::Find(const Gid& gid) {
   return IsUnidentified(gid) ? std::nullopt : database_.Find(gid);
 }
 
-branch::Found NameLookup::Inspect(const Gid& gid, std::string evidence, agent::JournalWord word) {
+branch::Found NameLookup::Inspect(const Gid& gid, std::string evidence, agent::JournalState word) {
   adapters::TakeLocalName(&evidence);
   if (!Find(gid) && AnyUnidentified()) return branch::Found::kUnknown;
   return database_.Inspect(gid, evidence, word);

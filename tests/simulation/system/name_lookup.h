@@ -25,10 +25,10 @@ class NameLookup {
 
   // As in SimDatabase. Evidence may start with a local name.
   agent::FinishAnswered Finish(const Gid& gid, agent::Decision decision, std::string evidence,
-                               agent::JournalWord word, const SimDatabase::Via& via);
+                               agent::JournalState word, const SimDatabase::Via& via);
   std::optional<std::vector<agent::ListedBranch>> List();
   std::optional<std::string> Find(const Gid& gid);
-  branch::Found Inspect(const Gid& gid, std::string evidence, agent::JournalWord word);
+  branch::Found Inspect(const Gid& gid, std::string evidence, agent::JournalState word);
 
   bool AnyUnidentified();
 

@@ -115,7 +115,7 @@ void NodeLink::OnSaid(const AgentLink& stream, const link::AgentOutput& said) {
   }
   // Of what is forgotten the agent knows no more than any other.
   for (const Gid& gid : said.forget) heard_.voted.erase(gid);
-  agent_.ToDriver(agent::LinkSaid{.from = this, .said = said});
+  agent_.ToDriver(agent::LinkMessage{.from = this, .said = said});
 }
 
 void NodeLink::OnDown(const AgentLink& stream) {

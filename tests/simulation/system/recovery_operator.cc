@@ -160,7 +160,7 @@ void RecoveryOperator::Resolve(const coordinator::ResolveCall& call) {
                                    [this, confirmed] { Resolve(confirmed); });
     }
     for (const coordinator::ResolvedBranch& one : answer.branches) {
-      if (one.plan.act == coordinator::Act::kNothing) continue;
+      if (one.plan.act == coordinator::ResolutionAction::kNothing) continue;
       if (one.state == link::BranchState::kCommitted) ++counts_.committed;
       if (one.state == link::BranchState::kRolledBack) ++counts_.rolled_back;
     }

@@ -135,7 +135,7 @@ void SimAgent::GoOn() {
 
 void SimAgent::ToDriver(agent::Event event) {
   if (!up()) return;
-  if (const auto* heard = std::get_if<agent::LinkSaid>(&event)) {
+  if (const auto* heard = std::get_if<agent::LinkMessage>(&event)) {
     for (const link::FinishOrder& order : heard->said.finishes) {
       if (order.commit) first_commits_.try_emplace(order.gid.gtrid.incarnation, order.gid.gtrid);
     }

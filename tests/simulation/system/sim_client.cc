@@ -362,7 +362,7 @@ void SimClient::Committed(const coordinator::CommitAnswer& answer) {
       SimDatabase::Via via;
       if (branch.session && database.Alive(*branch.session)) via.session = branch.session;
       const auto ended = database.Finish(*branch.gid, agent::Decision::kCommit, "",
-                                         agent::JournalWord::kNothing, via);
+                                         agent::JournalState::kNothing, via);
       if (ended.finish == branch::Finish::kDone) mine.push_back(*branch.gid);
     }
   }

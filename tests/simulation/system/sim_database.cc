@@ -8,7 +8,7 @@
 namespace assent::simulation {
 
 using agent::Decision;
-using agent::JournalWord;
+using agent::JournalState;
 
 void SimDatabase::Crash() {
   up_ = false;
@@ -92,7 +92,7 @@ agent::PrepareAnswered SimDatabase::Prepare(Session session, const Gid& gid) {
 }
 
 agent::FinishAnswered SimDatabase::Finish(const Gid& gid, Decision decision,
-                                          const std::string& evidence, JournalWord word,
+                                          const std::string& evidence, JournalState word,
                                           const Via& via) {
   agent::FinishAnswered answer;
   answer.on_session = via.session.has_value();
@@ -141,7 +141,7 @@ agent::FinishAnswered SimDatabase::Finish(const Gid& gid, Decision decision,
                                : branch::Finish::kHeuristicCommit;
   } else {
     answer.finish =
-        commit && word != JournalWord::kNothing ? branch::Finish::kDone : branch::Finish::kHazard;
+        commit && word != JournalState::kNothing ? branch::Finish::kDone : branch::Finish::kHazard;
   }
   answer.detail = "not listed";
   return answer;
@@ -157,15 +157,15 @@ void SimDatabase::End(const Gid& gid, bool commit) {
 }
 
 // As adapters/mysql/finish.cc does: it trusts applications, and remembers its own rollbacks.
-agent::FinishAnswered SimDatabase::JudgeAbsence(const Gid& gid, bool commit, JournalWord word,
+agent::FinishAnswered SimDatabase::JudgeAbsence(const Gid& gid, bool commit, JournalState word,
                                                 const Via& via) const {
   const auto ended_by = [&](uint64_t who) {
     return ended_by_.contains(gid) && ended_by_.at(gid) == who;
   };
-  const bool done =
-      commit ? word != JournalWord::kNothing || ended_by(0) : via.kills_apps || ended_by(via.agent);
+  const bool done = commit ? word != JournalState::kNothing || ended_by(0)
+                           : via.kills_apps || ended_by(via.agent);
   const std::string_view why_done =
-      commit && word != JournalWord::kNothing ? branch::kCommittedByJournal : "not listed";
+      commit && word != JournalState::kNothing ? branch::kCommittedByJournal : "not listed";
   return {.finish = done ? branch::Finish::kDone : branch::Finish::kHazard,
           .detail = std::string(done ? why_done : branch::kUnexplainedAbsence),
           .on_session = via.session.has_value(),
@@ -180,12 +180,12 @@ std::optional<std::vector<agent::ListedBranch>> SimDatabase::List() const {
 }
 
 branch::Found SimDatabase::Inspect(const Gid& gid, const std::string& evidence,
-                                   JournalWord word) const {
+                                   JournalState word) const {
   if (prepared_.contains(gid)) return branch::Found::kPrepared;
   if (const auto ended = xids_.find(evidence); ended != xids_.end() && !forgets_) {
     return ended->second ? branch::Found::kCommitted : branch::Found::kRolledBack;
   }
-  return word == JournalWord::kNothing ? branch::Found::kUnknown : branch::Found::kCommitted;
+  return word == JournalState::kNothing ? branch::Found::kUnknown : branch::Found::kCommitted;
 }
 
 std::optional<std::string> SimDatabase::Find(const Gid& gid) const {

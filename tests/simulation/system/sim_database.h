@@ -75,19 +75,20 @@ class SimDatabase {
   };
   // COMMIT or ROLLBACK PREPARED by whoever holds a decision (section 10).
   agent::FinishAnswered Finish(const Gid& gid, agent::Decision decision,
-                               const std::string& evidence, agent::JournalWord word,
+                               const std::string& evidence, agent::JournalState word,
                                const Via& via);
   // Nothing: it is away.
   std::optional<std::vector<agent::ListedBranch>> List() const;
   std::optional<std::string> Find(const Gid& gid) const;
   // What the adapters tell an operator about a branch.
-  branch::Found Inspect(const Gid& gid, const std::string& evidence, agent::JournalWord word) const;
+  branch::Found Inspect(const Gid& gid, const std::string& evidence,
+                        agent::JournalState word) const;
 
   const std::map<Gid, std::string>& prepared() const { return prepared_; }
 
  private:
   void End(const Gid& gid, bool commit);
-  agent::FinishAnswered JudgeAbsence(const Gid& gid, bool commit, agent::JournalWord word,
+  agent::FinishAnswered JudgeAbsence(const Gid& gid, bool commit, agent::JournalState word,
                                      const Via& via) const;
 
   const std::string name_;

@@ -413,8 +413,10 @@ void SimNode::PumpDriver() {
 
 void SimNode::Effect(std::function<void()> effect) { life_->effects.push_back(std::move(effect)); }
 
-void SimNode::Propose(std::string record, txlog::Term term, std::function<void(txlog::Fate)> done) {
-  auto answered = [this, number = life_->number, record, done = std::move(done)](txlog::Fate fate) {
+void SimNode::Propose(std::string record, txlog::Term term,
+                      std::function<void(txlog::ProposalResult)> done) {
+  auto answered = [this, number = life_->number, record,
+                   done = std::move(done)](txlog::ProposalResult fate) {
     checker_.OnFate(record, fate);
     if (!up() || life_->number != number) return;
     ToDriver([done, fate](coordinator::Driver&) { done(fate); });

@@ -187,7 +187,7 @@ class SimNode final : private txlog::PeerLinks,
   void OnGroup(txlog::Group group) override;
   // txlog::DecisionLog: on to the engine's queue.
   void Propose(std::string record, txlog::Term term,
-               std::function<void(txlog::Fate)> done) override;
+               std::function<void(txlog::ProposalResult)> done) override;
   void ReadBarrier(std::function<void(Status)> done) override;
   void SaveSnapshot(txlog::Index index, std::string state) override;
   void ChangeMembership(txlog::MembershipChange change, std::function<void(Status)> done) override;

@@ -187,10 +187,10 @@ void SystemChecker::OnAppend(txlog::Term, const txlog::raft::AppendEntries& appe
   }
 }
 
-void SystemChecker::OnFate(const std::string& record, txlog::Fate fate) {
-  if (fate == txlog::Fate::kDurable) {
+void SystemChecker::OnFate(const std::string& record, txlog::ProposalResult fate) {
+  if (fate == txlog::ProposalResult::kDurable) {
     durable_.insert(record);
-  } else if (fate == txlog::Fate::kRefused) {
+  } else if (fate == txlog::ProposalResult::kRefused) {
     refused_.insert(record);
     if (index_of_.contains(record)) Wrong("refused, though it was applied: " + record);
   }
@@ -256,7 +256,7 @@ void SystemChecker::CheckWithdrawal(txlog::Index index, const Gtrid& gtrid) {
       Wrong("10.2: a true hazard is withdrawn: " + Short(one.gid));
   }
   ModelUpTo(index);
-  if (model_.Look(gtrid) != coordinator::DecisionTable::Word::kEnded) return;
+  if (model_.LoggedStateOf(gtrid) != coordinator::DecisionTable::LoggedState::kEnded) return;
   CheckEnd(gtrid);
   first_->locks_.OnEnd(gtrid);
 }

@@ -80,7 +80,7 @@ class SystemChecker {
   // Log matching, seen on the wire.
   void OnAppend(txlog::Term term, const txlog::raft::AppendEntries& append);
   // What the log said of a proposal, whose bytes are unlike any other's.
-  void OnFate(const std::string& record, txlog::Fate fate);
+  void OnFate(const std::string& record, txlog::ProposalResult fate);
   // Linearizable reads: what was applied anywhere when a barrier was asked for is applied where it
   // was granted.
   txlog::Index decided_index() const { return entries_.size(); }

@@ -137,12 +137,12 @@ bool Contract::WaitApplied(Index index) {
   return true;
 }
 
-std::vector<Fate> Contract::Propose(size_t which, Term term,
-                                    const std::vector<std::string>& records) {
+std::vector<ProposalResult> Contract::Propose(size_t which, Term term,
+                                              const std::vector<std::string>& records) {
   auto fates = std::make_shared<Fates>(records.size());
   for (size_t i = 0; i < records.size(); ++i) {
     At(which).log->Propose(records[i], term,
-                           [fates, done = fates->At(i)](Fate fate) { done(fate); });
+                           [fates, done = fates->At(i)](ProposalResult fate) { done(fate); });
   }
   EXPECT_TRUE(fates->WaitAll()) << "a proposal is not answered";
   return fates->all();
@@ -150,7 +150,8 @@ std::vector<Fate> Contract::Propose(size_t which, Term term,
 
 void Contract::MustPropose(const std::vector<std::string>& records) {
   const size_t leader = WaitLeader();
-  for (Fate fate : Propose(leader, Seen(leader).term, records)) ASSERT_EQ(fate, Fate::kDurable);
+  for (ProposalResult fate : Propose(leader, Seen(leader).term, records))
+    ASSERT_EQ(fate, ProposalResult::kDurable);
 }
 
 Status Contract::Barrier(size_t which) {
@@ -165,8 +166,8 @@ Status Contract::Barrier(size_t which) {
 
 // ---- Fates --------------------------------------------------------------------------------------
 
-std::function<void(Fate)> Fates::At(size_t which) {
-  return [this, which](Fate fate) {
+std::function<void(ProposalResult)> Fates::At(size_t which) {
+  return [this, which](ProposalResult fate) {
     MutexLock lock(mutex_);
     EXPECT_EQ(++times_[which], 1) << "proposal " << which << " is answered again";
     fates_[which] = fate;
@@ -184,7 +185,7 @@ bool Fates::WaitAll() {
   return true;
 }
 
-std::vector<Fate> Fates::all() {
+std::vector<ProposalResult> Fates::all() {
   MutexLock lock(mutex_);
   return fates_;
 }

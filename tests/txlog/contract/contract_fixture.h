@@ -77,7 +77,8 @@ class Contract : public testing::TestWithParam<EngineUnderTest> {
   bool WaitApplied(Index index);
 
   // Fates by record. Waits for all, unless told otherwise.
-  std::vector<Fate> Propose(size_t which, Term term, const std::vector<std::string>& records);
+  std::vector<ProposalResult> Propose(size_t which, Term term,
+                                      const std::vector<std::string>& records);
   // Asks the leader until all are durable there.
   void MustPropose(const std::vector<std::string>& records);
   Status Barrier(size_t which);
@@ -92,15 +93,15 @@ class Fates {
  public:
   explicit Fates(size_t count) : fates_(count), times_(count) {}
 
-  std::function<void(Fate)> At(size_t which);
+  std::function<void(ProposalResult)> At(size_t which);
   // False if some have not come within kHangTimeout.
   bool WaitAll() EXCLUDES(mutex_);
-  std::vector<Fate> all() EXCLUDES(mutex_);
+  std::vector<ProposalResult> all() EXCLUDES(mutex_);
 
  private:
   Mutex mutex_;
   CondVar changed_;
-  std::vector<Fate> fates_ GUARDED_BY(mutex_);
+  std::vector<ProposalResult> fates_ GUARDED_BY(mutex_);
   std::vector<int> times_ GUARDED_BY(mutex_);
   size_t come_ GUARDED_BY(mutex_) = 0;
 };

@@ -59,10 +59,11 @@ TEST_P(Contract, RefusesWhatIsNoRecordOrOfAnotherTerm) {
   StartAll();
   const size_t leader = WaitLeader();
   const Term term = Seen(leader).term;
-  EXPECT_THAT(Propose(leader, term - 1, {"old"}), ElementsAre(Fate::kRefused));
-  EXPECT_THAT(Propose(leader, term + 1, {"early"}), ElementsAre(Fate::kRefused));
-  EXPECT_THAT(Propose(leader, term, {"", std::string(kRecordBytesMax + 1, 'x'), "good"}),
-              ElementsAre(Fate::kRefused, Fate::kRefused, Fate::kDurable));
+  EXPECT_THAT(Propose(leader, term - 1, {"old"}), ElementsAre(ProposalResult::kRefused));
+  EXPECT_THAT(Propose(leader, term + 1, {"early"}), ElementsAre(ProposalResult::kRefused));
+  EXPECT_THAT(
+      Propose(leader, term, {"", std::string(kRecordBytesMax + 1, 'x'), "good"}),
+      ElementsAre(ProposalResult::kRefused, ProposalResult::kRefused, ProposalResult::kDurable));
   ASSERT_TRUE(At(leader).listener->Wait([](const auto& seen) {
     return seen.Records() == std::vector<std::string>{"first", "good"};
   }));
@@ -93,7 +94,7 @@ TEST_P(Contract, WhatGoesWithTheNextGoesBehindIt) {
   At(leader).log->ProposeWithNext("lazy", term, fates.At(0));
   At(leader).log->Propose("next", term, fates.At(1));
   ASSERT_TRUE(fates.WaitAll());
-  EXPECT_THAT(fates.all(), Each(Fate::kDurable));
+  EXPECT_THAT(fates.all(), Each(ProposalResult::kDurable));
   ASSERT_TRUE(At(leader).listener->Wait([](const auto& seen) {
     std::vector<std::string> records = seen.Records();
     std::sort(records.begin(), records.end());
@@ -106,7 +107,7 @@ TEST_P(Contract, AFollowerRefusesAndAnswersNoRead) {
   StartAll();
   const size_t leader = WaitLeader();
   const size_t follower = OtherThan(leader);
-  EXPECT_THAT(Propose(follower, Seen(leader).term, {"x"}), ElementsAre(Fate::kRefused));
+  EXPECT_THAT(Propose(follower, Seen(leader).term, {"x"}), ElementsAre(ProposalResult::kRefused));
   EXPECT_EQ(Barrier(follower).code(), Code::kUnavailable);
 }
 
@@ -220,14 +221,14 @@ TEST_P(Contract, EveryProposalOfALeaderThatEndsHasItsFate) {
     const size_t next = WaitLeader();
     // An entry of a later term is applied there: all is settled.
     const std::vector<std::string> applied = Seen(next).Records();
-    const std::vector<Fate> all = fates.all();
+    const std::vector<ProposalResult> all = fates.all();
     for (size_t i = 0; i < records.size(); ++i) {
       const auto times = std::count(applied.begin(), applied.end(), records[i]);
       EXPECT_LE(times, 1) << records[i];
-      if (all[i] == Fate::kDurable) {
+      if (all[i] == ProposalResult::kDurable) {
         EXPECT_EQ(times, 1) << records[i] << " was durable";
       }
-      if (all[i] == Fate::kRefused) {
+      if (all[i] == ProposalResult::kRefused) {
         EXPECT_EQ(times, 0) << records[i] << " was refused";
       }
     }
@@ -247,7 +248,7 @@ TEST_P(Contract, TheLeadCanBeGivenAway) {
     return;
   }
   ASSERT_TRUE(status.ok()) << status.ToString();
-  EXPECT_THAT(Propose(leader, term, {"late"}), ElementsAre(Fate::kRefused));
+  EXPECT_THAT(Propose(leader, term, {"late"}), ElementsAre(ProposalResult::kRefused));
   size_t next = leader;
   EXPECT_TRUE(test_support::WaitUntil([&] {
     next = WaitLeader();

@@ -87,17 +87,18 @@ class EtcdLogTest : public testing::Test {
   static bool WaitReady(Process& process) {
     return process.listener.Wait([](const auto& seen) { return seen.ready; });
   }
-  static Fate Propose(Process& process, std::string record) {
-    std::promise<Fate> fate;
+  static ProposalResult Propose(Process& process, std::string record) {
+    std::promise<ProposalResult> fate;
     process.log->Propose(std::move(record), process.listener.seen().term,
-                         [&](Fate f) { fate.set_value(f); });
+                         [&](ProposalResult f) { fate.set_value(f); });
     return fate.get_future().get();
   }
   // Until one is durable.
   static bool ProposeUntilDurable(Process& process, const std::string& name) {
     int tries = 0;
     return WaitUntil([&] {
-      return process.ready() && Propose(process, name + std::to_string(tries++)) == Fate::kDurable;
+      return process.ready() &&
+             Propose(process, name + std::to_string(tries++)) == ProposalResult::kDurable;
     });
   }
 
@@ -158,7 +159,7 @@ TEST_F(EtcdLogTest, AGroupBeginsWithARestoredState) {
     auto process = Open();
     ASSERT_TRUE(WaitReady(*process));
     EXPECT_TRUE(process->listener.seen().snapshot == state) << start;
-    EXPECT_EQ(Propose(*process, "r" + std::to_string(start)), Fate::kDurable);
+    EXPECT_EQ(Propose(*process, "r" + std::to_string(start)), ProposalResult::kDurable);
   }
   made = etcd::RestoreGroup(client_, kPrefix, kIdentity, state);
   EXPECT_EQ(made.code(), Code::kAlreadyExists);
@@ -217,7 +218,7 @@ TEST_F(EtcdLogTest, OneGroupDoesNotTouchAnother) {
   auto log = EtcdLog::Open(options, other);
   ASSERT_TRUE(log.ok());
   ASSERT_TRUE(other.Wait([](const auto& seen) { return seen.ready; }));
-  EXPECT_EQ(Propose(*process, "a"), Fate::kDurable);
+  EXPECT_EQ(Propose(*process, "a"), ProposalResult::kDurable);
   EXPECT_THAT(other.seen().Records(), ElementsAre("other"));
 }
 
@@ -237,7 +238,7 @@ TEST_F(EtcdLogTest, LeadsOnWhenServersOfEtcdDie) {
     std::thread worker([&] {
       for (int i = 0; !stop; ++i) {
         const std::string record = "r" + std::to_string(round) + "." + std::to_string(i);
-        if (process->ready() && Propose(*process, record) == Fate::kDurable) {
+        if (process->ready() && Propose(*process, record) == ProposalResult::kDurable) {
           durable.push_back(record);
         }
       }
@@ -267,13 +268,13 @@ TEST_F(EtcdLogTest, StepsDownWithoutEtcdAndLeadsAgainWithIt) {
   auto process = Open();
   ASSERT_TRUE(WaitReady(*process));
   const Term term = process->listener.seen().term;
-  EXPECT_EQ(Propose(*process, "before"), Fate::kDurable);
+  EXPECT_EQ(Propose(*process, "before"), ProposalResult::kDurable);
   EXPECT_GT(process->log->health().lease_left, milliseconds(0));
   servers_->Signal(0, SIGSTOP);
-  std::promise<Fate> fate;
-  process->log->Propose("during", term, [&](Fate f) { fate.set_value(f); });
+  std::promise<ProposalResult> fate;
+  process->log->Propose("during", term, [&](ProposalResult f) { fate.set_value(f); });
   ASSERT_TRUE(process->listener.Wait([](const auto& seen) { return !seen.leads; }));
-  EXPECT_EQ(fate.get_future().get(), Fate::kInDoubt);
+  EXPECT_EQ(fate.get_future().get(), ProposalResult::kInDoubt);
   // Said a moment after the lead is lost.
   EXPECT_TRUE(WaitUntil([&] { return process->log->health().trouble != ""; }));
   EXPECT_TRUE(WaitUntil([&] { return process->log->health().lease_left == milliseconds(0); }));
@@ -283,7 +284,7 @@ TEST_F(EtcdLogTest, StepsDownWithoutEtcdAndLeadsAgainWithIt) {
   servers_->Signal(0, SIGCONT);
   ASSERT_TRUE(WaitReady(*process));
   EXPECT_GT(process->listener.seen().term, term);
-  EXPECT_EQ(Propose(*process, "after"), Fate::kDurable);
+  EXPECT_EQ(Propose(*process, "after"), ProposalResult::kDurable);
   // It may have been written: etcd got it before it stopped, or when it went on.
   const auto records = process->listener.seen().Records();
   EXPECT_LE(std::count(records.begin(), records.end(), "during"), 1);
@@ -296,7 +297,7 @@ TEST_F(EtcdLogTest, GoesOnWithARestartedEtcd) {
   Bootstrap();
   auto process = Open();
   ASSERT_TRUE(WaitReady(*process));
-  EXPECT_EQ(Propose(*process, "before"), Fate::kDurable);
+  EXPECT_EQ(Propose(*process, "before"), ProposalResult::kDurable);
   servers_->Kill9(0);
   ASSERT_TRUE(servers_->Start(0).ok());
   EXPECT_TRUE(ProposeUntilDurable(*process, "after"));
@@ -309,7 +310,7 @@ TEST_F(EtcdLogTest, AStandbyTakesOverWhenTheLeadersKeyGoes) {
   auto leader = Open();
   ASSERT_TRUE(WaitReady(*leader));
   auto standby = Open();
-  ASSERT_EQ(Propose(*leader, "a"), Fate::kDurable);
+  ASSERT_EQ(Propose(*leader, "a"), ProposalResult::kDurable);
   ASSERT_TRUE(standby->listener.Wait([](const auto& seen) { return seen.Records().size() == 2; }));
   EXPECT_FALSE(standby->ready());
   // As if its lease had ended, while it believes that it leads.
@@ -323,8 +324,8 @@ TEST_F(EtcdLogTest, AStandbyTakesOverWhenTheLeadersKeyGoes) {
     return standby->ready();
   });
   ASSERT_TRUE(took_over);
-  EXPECT_NE(Propose(*leader, "late"), Fate::kDurable);
-  EXPECT_EQ(Propose(*standby, "b"), Fate::kDurable);
+  EXPECT_NE(Propose(*leader, "late"), ProposalResult::kDurable);
+  EXPECT_EQ(Propose(*standby, "b"), ProposalResult::kDurable);
   ASSERT_TRUE(leader->listener.Wait([](const auto& seen) { return seen.Records().size() == 3; }));
   EXPECT_THAT(leader->listener.seen().Records(), ElementsAre("first", "a", "b"));
 }
@@ -373,7 +374,7 @@ TEST_F(EtcdLogTest, LeadsAgainWhenItsLeaseWasRevoked) {
   ASSERT_TRUE(revoked.ok()) << revoked.status().ToString();
   ASSERT_TRUE(
       process->listener.Wait([&](const auto& seen) { return seen.ready && seen.term > term; }));
-  EXPECT_EQ(Propose(*process, "a"), Fate::kDurable);
+  EXPECT_EQ(Propose(*process, "a"), ProposalResult::kDurable);
 }
 
 TEST_F(EtcdLogTest, RefusesWhenEtcdHasNoSpaceAndLosesNothing) {
@@ -388,19 +389,20 @@ TEST_F(EtcdLogTest, RefusesWhenEtcdHasNoSpaceAndLosesNothing) {
   const Term term = process->listener.seen().term;
   bool full = false;
   for (int round = 0; round < 20 && !full; ++round) {
-    std::vector<std::pair<std::string, std::future<Fate>>> asked;
+    std::vector<std::pair<std::string, std::future<ProposalResult>>> asked;
     for (int i = 0; i < 20; ++i) {
-      auto fate = std::make_shared<std::promise<Fate>>();
+      auto fate = std::make_shared<std::promise<ProposalResult>>();
       const std::string record = std::to_string(round) + "." + std::to_string(i);
       asked.emplace_back(record + std::string(100'000, 'x'), fate->get_future());
-      process->log->Propose(asked.back().first, term, [fate](Fate f) { fate->set_value(f); });
+      process->log->Propose(asked.back().first, term,
+                            [fate](ProposalResult f) { fate->set_value(f); });
     }
     for (auto& [record, answer] : asked) {
-      const Fate fate = answer.get();
+      const ProposalResult fate = answer.get();
       // Also of those that use up the quota, which etcd writes and says that it has not.
-      EXPECT_NE(fate, Fate::kInDoubt);
-      full = full || fate != Fate::kDurable;
-      if (fate == Fate::kDurable) durable.push_back(record);
+      EXPECT_NE(fate, ProposalResult::kInDoubt);
+      full = full || fate != ProposalResult::kDurable;
+      if (fate == ProposalResult::kDurable) durable.push_back(record);
     }
   }
   ASSERT_TRUE(full);
@@ -440,14 +442,14 @@ TEST_F(EtcdLogTest, NoProcessStartsOnAnEtcdThatWasRestored) {
   for (const char* record : {"a", "b"}) {
     auto process = Open();
     ASSERT_TRUE(WaitReady(*process));
-    EXPECT_EQ(Propose(*process, record), Fate::kDurable);
+    EXPECT_EQ(Propose(*process, record), ProposalResult::kDurable);
   }
   Status done = servers_->SaveSnapshot(file);
   ASSERT_TRUE(done.ok()) << done.ToString();
   {
     auto process = Open();
     ASSERT_TRUE(WaitReady(*process));
-    EXPECT_EQ(Propose(*process, "forgotten"), Fate::kDurable);
+    EXPECT_EQ(Propose(*process, "forgotten"), ProposalResult::kDurable);
   }
   const std::string key = std::string(kPrefix) + "/group/etcd";
   for (const char* token : {EtcdServers::kToken, "another"}) {
@@ -464,7 +466,7 @@ TEST_F(EtcdLogTest, NoProcessStartsOnAnEtcdThatWasRestored) {
   for (const char* record : {"c", "d"}) {
     auto process = Open();
     ASSERT_TRUE(WaitReady(*process));
-    EXPECT_EQ(Propose(*process, record), Fate::kDurable);
+    EXPECT_EQ(Propose(*process, record), ProposalResult::kDurable);
   }
   EXPECT_THAT(Open()->listener.seen().Records(), testing::Not(testing::Contains("forgotten")));
 }
@@ -488,15 +490,15 @@ TEST_F(EtcdLogTest, AProcessThatRunsSeesWhatARestoredEtcdHasForgotten) {
   open(leader, leader_died);
   ASSERT_TRUE(WaitReady(leader));
   open(standby, standby_died);
-  EXPECT_EQ(Propose(leader, "kept"), Fate::kDurable);
+  EXPECT_EQ(Propose(leader, "kept"), ProposalResult::kDurable);
   Status done = servers_->SaveSnapshot(file);
   ASSERT_TRUE(done.ok()) << done.ToString();
-  EXPECT_EQ(Propose(leader, "forgotten"), Fate::kDurable);
+  EXPECT_EQ(Propose(leader, "forgotten"), ProposalResult::kDurable);
   ASSERT_TRUE(standby.listener.Wait([](const auto& seen) { return seen.Records().size() == 3; }));
   done = servers_->RestoreSnapshot(file);
   ASSERT_TRUE(done.ok()) << done.ToString();
   // Its reign is in that snapshot too, so that it may go on until it writes.
-  EXPECT_NE(Propose(leader, "after"), Fate::kDurable);
+  EXPECT_NE(Propose(leader, "after"), ProposalResult::kDurable);
   for (auto* died : {&leader_died, &standby_died}) {
     auto why = died->get_future();
     ASSERT_EQ(why.wait_for(test_support::kHangTimeout), std::future_status::ready);
@@ -533,7 +535,7 @@ TEST_F(EtcdLogTest, SpeaksTlsAsAUserOfEtcd) {
   Bootstrap();
   auto process = Open();
   ASSERT_TRUE(WaitReady(*process));
-  EXPECT_EQ(Propose(*process, "a"), Fate::kDurable);
+  EXPECT_EQ(Propose(*process, "a"), ProposalResult::kDurable);
   // Tokens do not outlive the server.
   servers_->Kill9(0);
   ASSERT_TRUE(servers_->Start(0).ok());
@@ -563,7 +565,7 @@ TEST_F(EtcdLogTest, AChangeOfUsersStopsNobody) {
   for (const char* name : {"one", "two"}) {
     auto added = servers_->Ctl({"--user=root:secret", "user", "add", std::string(name) + ":x"});
     ASSERT_TRUE(added.ok()) << added.status().ToString();
-    EXPECT_EQ(Propose(*process, name), Fate::kDurable);
+    EXPECT_EQ(Propose(*process, name), ProposalResult::kDurable);
   }
   EXPECT_EQ(process->listener.seen().term, term);
 }

@@ -9,18 +9,19 @@ namespace {
 using testing::AllOf;
 using testing::HasSubstr;
 
-TEST(Trouble, NamesTheAlarmAndTheRemedy) {
-  const Trouble full = TroubleWith("no", NotDone{NotDone::Why::kNoSpace, "space exceeded"});
+TEST(HealthProblem, NamesTheAlarmAndTheRemedy) {
+  const HealthProblem full =
+      HealthProblemOf("no", NotDone{NotDone::Why::kNoSpace, "space exceeded"});
   EXPECT_EQ(full.alarm, "NOSPACE");
   EXPECT_THAT(full.what, AllOf(HasSubstr("no: space exceeded; etcd has raised the alarm NOSPACE"),
                                HasSubstr("etcdctl alarm disarm")));
-  EXPECT_EQ(TroubleWith("no", NotDone{NotDone::Why::kCorrupt, "x"}).alarm, "CORRUPT");
-  EXPECT_THAT(InWords(NotDone{NotDone::Why::kNotAllowed, "x"}), HasSubstr("etcd_prefix"));
-  EXPECT_EQ(TroubleWith("no", NoAnswer{"lost"}), (Trouble{"no: lost", ""}));
+  EXPECT_EQ(HealthProblemOf("no", NotDone{NotDone::Why::kCorrupt, "x"}).alarm, "CORRUPT");
+  EXPECT_THAT(DescribeError(NotDone{NotDone::Why::kNotAllowed, "x"}), HasSubstr("etcd_prefix"));
+  EXPECT_EQ(HealthProblemOf("no", NoAnswer{"lost"}), (HealthProblem{"no: lost", ""}));
   EXPECT_THAT(Explain("NEW"), HasSubstr("the alarm NEW"));
 }
 
-TEST(Trouble, KnowsVersionsThatAreNotToBeRun) {
+TEST(HealthProblem, KnowsVersionsThatAreNotToBeRun) {
   for (const char* bad : {"3.5.0", "3.5.2"}) EXPECT_THAT(FaultsOf(bad), HasSubstr("inconsistent"));
   for (const char* full : {"3.4.0", "3.4.19", "3.5.3", "3.5.6", "3.5.6+git"}) {
     EXPECT_THAT(FaultsOf(full), HasSubstr("once its quota is exceeded")) << full;

@@ -63,9 +63,10 @@ class EtcdVersionsTest : public testing::Test {
   bool WaitNotLeading() {
     return listener_.Wait([](const auto& seen) { return !seen.leads; });
   }
-  Fate Propose(std::string record) {
-    std::promise<Fate> fate;
-    log_->Propose(std::move(record), listener_.seen().term, [&](Fate f) { fate.set_value(f); });
+  ProposalResult Propose(std::string record) {
+    std::promise<ProposalResult> fate;
+    log_->Propose(std::move(record), listener_.seen().term,
+                  [&](ProposalResult f) { fate.set_value(f); });
     return fate.get_future().get();
   }
   // As an etcd with users: who has none of its tokens is refused.
@@ -101,7 +102,7 @@ TEST_F(EtcdVersionsTest, AnOrdinaryUserIsEnoughWhereStatusWantsTheRoleRoot) {
   WantUsers();
   Bootstrap();
   Lead();
-  EXPECT_EQ(Propose("a"), Fate::kDurable);
+  EXPECT_EQ(Propose("a"), ProposalResult::kDurable);
   EXPECT_TRUE(WaitUntil([&] { return log_->health().servers.size() == 1; }));
   const etcd::ServerHealth server = log_->health().servers.at(0);
   EXPECT_TRUE(server.answers);
@@ -143,7 +144,7 @@ TEST_F(EtcdVersionsTest, AChangeOfEtcdsUsersIsALoginAndNothingElse) {
       if (call == "Authenticate") return grpc::Status::OK;
       return token == "token" + std::to_string(logins) ? stale : grpc::Status::OK;
     });
-    EXPECT_EQ(Propose("a"), Fate::kDurable) << stale.error_message();
+    EXPECT_EQ(Propose("a"), ProposalResult::kDurable) << stale.error_message();
     EXPECT_EQ(etcd_.logins(), logins + 1) << stale.error_message();
   }
   EXPECT_EQ(listener_.seen().term, term) << "it has led on";
@@ -196,7 +197,7 @@ TEST_F(EtcdVersionsTest, ALeaderGivesUpWhenAnAlarmIsRaised) {
     EXPECT_TRUE(WaitUntil([&] { return log_->health().trouble.empty(); }))
         << log_->health().trouble;
   }
-  EXPECT_EQ(Propose("after"), Fate::kDurable);
+  EXPECT_EQ(Propose("after"), ProposalResult::kDurable);
 }
 
 TEST_F(EtcdVersionsTest, ALeaderGivesUpOnAnErrorThatNobodyKnows) {
@@ -210,7 +211,7 @@ TEST_F(EtcdVersionsTest, ALeaderGivesUpOnAnErrorThatNobodyKnows) {
   })) << log_->health().trouble;
   etcd_.Change([](auto& model) { model.SetFailing(false); });
   ASSERT_TRUE(WaitReady());
-  EXPECT_EQ(Propose("after"), Fate::kDurable);
+  EXPECT_EQ(Propose("after"), ProposalResult::kDurable);
 }
 
 // Before 3.4.42, 3.5.28 and 3.6.9.
@@ -218,7 +219,7 @@ TEST_F(EtcdVersionsTest, AStaleReadEndsNobody) {
   lease_ = kShortLease;
   Bootstrap();
   Lead();
-  EXPECT_EQ(Propose("a"), Fate::kDurable);
+  EXPECT_EQ(Propose("a"), ProposalResult::kDurable);
   // Somebody else leads; we stand by and must read anew while reads are behind.
   ContractListener other;
   auto successor = EtcdLog::Open({.client = client_,
@@ -245,9 +246,9 @@ TEST_F(EtcdVersionsTest, AStaleReadEndsNobody) {
   // However long it lasts: etcd's log says otherwise.
   EXPECT_EQ(death_.wait_for(lease_ + seconds(1)), std::future_status::timeout);
   etcd_.Change([](auto& model) { model.SetLag(0); });
-  std::promise<Fate> fate;
-  (*successor)->Propose("b", other.seen().term, [&](Fate f) { fate.set_value(f); });
-  EXPECT_EQ(fate.get_future().get(), Fate::kDurable);
+  std::promise<ProposalResult> fate;
+  (*successor)->Propose("b", other.seen().term, [&](ProposalResult f) { fate.set_value(f); });
+  EXPECT_EQ(fate.get_future().get(), ProposalResult::kDurable);
   EXPECT_TRUE(listener_.Wait([](const auto& seen) { return seen.Records().back() == "b"; }));
 }
 
@@ -263,7 +264,7 @@ TEST_P(Learner, IsLeftForTheNextMember) {
   client_.endpoints = {learner.address(), etcd_.address()};
   Bootstrap();
   Lead();
-  EXPECT_EQ(Propose("a"), Fate::kDurable);
+  EXPECT_EQ(Propose("a"), ProposalResult::kDurable);
 }
 
 INSTANTIATE_TEST_SUITE_P(Etcd, Learner,
@@ -283,8 +284,8 @@ TEST_F(EtcdVersionsTest, AFullEtcdThatDoesNoTransactionLeavesNothingInDoubt) {
   }));
   // It is done, and answered as if it were not.
   etcd_.Change([](auto& model) { model.RunOutOfSpaceAt("crosses"); });
-  EXPECT_EQ(Propose("crosses"), Fate::kDurable);
-  EXPECT_EQ(Propose("late"), Fate::kRefused);
+  EXPECT_EQ(Propose("crosses"), ProposalResult::kDurable);
+  EXPECT_EQ(Propose("late"), ProposalResult::kRefused);
   etcd_.Change([](auto& model) { model.SetSpace(true); });
   ASSERT_TRUE(WaitReady());
   EXPECT_THAT(listener_.seen().Records(), ElementsAre("first", "crosses"));

@@ -33,7 +33,7 @@ TEST_F(EngineRestore, ItHearsTheStateAndLeadsAlone) {
   EXPECT_EQ(At(1).engine->identity().group_incarnation, kIncarnation);
   auto fates = Propose(1, {"more"});
   Settle();
-  EXPECT_THAT(*fates, ElementsAre(Fate::kDurable));
+  EXPECT_THAT(*fates, ElementsAre(ProposalResult::kDurable));
   Kill(1);
   ASSERT_TRUE(Start(1).ok());
   Settle();
@@ -66,7 +66,7 @@ TEST_F(EngineRestore, WhoJoinsGetsTheState) {
   EXPECT_NE(leader, 1u);
   auto fates = Propose(leader, {"later"});
   Tick(5);
-  EXPECT_THAT(*fates, ElementsAre(Fate::kDurable));
+  EXPECT_THAT(*fates, ElementsAre(ProposalResult::kDurable));
 }
 
 TEST_F(EngineRestore, TheOnlyMemberIsTheNodeItself) {

@@ -44,7 +44,7 @@ class Golden : public GroupFixture {
     auto fates = Propose(1, records);
     Settle();
     EXPECT_THAT(*fates, SizeIs(records.size()));
-    EXPECT_THAT(*fates, Each(Fate::kDurable));
+    EXPECT_THAT(*fates, Each(ProposalResult::kDurable));
   }
   void Stop() {
     At(1).engine->Close();

@@ -156,13 +156,13 @@ uint64_t GroupFixture::WaitLeader() {
   return 0;
 }
 
-std::shared_ptr<std::vector<Fate>> GroupFixture::Propose(uint64_t at,
-                                                         std::vector<std::string> records) {
-  auto fates = std::make_shared<std::vector<Fate>>();
+std::shared_ptr<std::vector<ProposalResult>> GroupFixture::Propose(
+    uint64_t at, std::vector<std::string> records) {
+  auto fates = std::make_shared<std::vector<ProposalResult>>();
   Node& node = At(at);
   for (std::string& record : records) {
     node.inputs.push_back(ProposalAsked{std::move(record), node.engine->raft().term(),
-                                        [fates](Fate fate) { fates->push_back(fate); }});
+                                        [fates](ProposalResult fate) { fates->push_back(fate); }});
   }
   return fates;
 }

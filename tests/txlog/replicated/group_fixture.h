@@ -63,7 +63,8 @@ class GroupFixture : public testing::Test {
   uint64_t Leader();
 
   // Answers; filled when they come.
-  std::shared_ptr<std::vector<Fate>> Propose(uint64_t at, std::vector<std::string> records);
+  std::shared_ptr<std::vector<ProposalResult>> Propose(uint64_t at,
+                                                       std::vector<std::string> records);
   std::shared_ptr<std::vector<Status>> Change(uint64_t at, MembershipChange change);
   std::shared_ptr<std::vector<Status>> Transfer(uint64_t at, uint64_t to);
   std::shared_ptr<std::vector<Status>> Barrier(uint64_t at);

@@ -133,9 +133,10 @@ class Story final : public PeerLinks {
       const bool wrong_term = Chance(5);
       const Term term = engine_->raft().term() - (wrong_term ? 1 : 0);
       ledger_.Proposed(name, term);
-      auto done = [this, name, leads, wrong_term](Fate fate) {
-        const bool refused = fate == Fate::kRefused;
-        if ((wrong_term || !leads) && fate == Fate::kDurable) ledger_.Wrong("taken: " + name);
+      auto done = [this, name, leads, wrong_term](ProposalResult fate) {
+        const bool refused = fate == ProposalResult::kRefused;
+        if ((wrong_term || !leads) && fate == ProposalResult::kDurable)
+          ledger_.Wrong("taken: " + name);
         if (refused && leads && !wrong_term) ++ledger_.met.refused_for_room;
         ledger_.Answered(name, fate);
       };

@@ -37,10 +37,10 @@ class GroupOfOne : public GroupFixture {
     return DecodeHardState(disk().Content(kDirectory + "/hard_state"), "")->term;
   }
   // In doubt as long as nothing was heard.
-  Fate Commit(const std::string& record) {
+  ProposalResult Commit(const std::string& record) {
     auto fates = Propose(1, {record});
     Settle();
-    return fates->empty() ? Fate::kInDoubt : fates->front();
+    return fates->empty() ? ProposalResult::kInDoubt : fates->front();
   }
   void Save(Index index, std::string state) {
     At(1).inputs.push_back(SnapshotGiven{index, std::move(state)});
@@ -80,37 +80,37 @@ TEST_F(GroupOfOne, NoTermIsLedTwiceWhateverFailsBehindIt) {
 
 TEST_F(GroupOfOne, ARecordHasOneByteToAMillion) {
   Up();
-  EXPECT_EQ(Commit(""), Fate::kRefused) << "an empty record is the log's own";
-  EXPECT_EQ(Commit(std::string(kRecordBytesMax + 1, 'x')), Fate::kRefused);
-  EXPECT_EQ(Commit(std::string(kRecordBytesMax, 'x')), Fate::kDurable);
-  EXPECT_EQ(Commit("x"), Fate::kDurable);
+  EXPECT_EQ(Commit(""), ProposalResult::kRefused) << "an empty record is the log's own";
+  EXPECT_EQ(Commit(std::string(kRecordBytesMax + 1, 'x')), ProposalResult::kRefused);
+  EXPECT_EQ(Commit(std::string(kRecordBytesMax, 'x')), ProposalResult::kDurable);
+  EXPECT_EQ(Commit("x"), ProposalResult::kDurable);
 }
 
 TEST_F(GroupOfOne, SnapshotThatFailsIsAskedForAgainOnlyAfterMoreGrowth) {
   Up();
   const std::string record(468, 'r');  // 500 bytes with its header.
   auto wanted = [this] { return At(1).listener->snapshots_wanted(); };
-  while (wanted() == 0) ASSERT_EQ(Commit(record), Fate::kDurable);
+  while (wanted() == 0) ASSERT_EQ(Commit(record), ProposalResult::kDurable);
   disk().FillAt(1);
   Save(5, "too much");
   EXPECT_FALSE(disk().Exists(kDirectory + "/" + SnapshotName(5)));
-  ASSERT_EQ(Commit(record), Fate::kDurable);
+  ASSERT_EQ(Commit(record), ProposalResult::kDurable);
   EXPECT_EQ(wanted(), 1) << "not at once";
-  ASSERT_EQ(Commit(record), Fate::kDurable);
-  ASSERT_EQ(Commit(record), Fate::kDurable);
+  ASSERT_EQ(Commit(record), ProposalResult::kDurable);
+  ASSERT_EQ(Commit(record), ProposalResult::kDurable);
   EXPECT_EQ(wanted(), 2);
   const Index last = At(1).listener->applied().back().index;
   Save(last, "enough");
   EXPECT_TRUE(disk().Exists(kDirectory + "/" + SnapshotName(last)));
   EXPECT_FALSE(disk().Exists(kDirectory + "/" + SegmentName(1)));
-  ASSERT_EQ(Commit(record), Fate::kDurable);
+  ASSERT_EQ(Commit(record), ProposalResult::kDurable);
   EXPECT_EQ(wanted(), 2);
   EXPECT_THAT(At(1).deaths, IsEmpty());
 }
 
 TEST_F(GroupOfOne, AnOlderSnapshotThanTheLastIsIgnored) {
   Up();
-  ASSERT_EQ(Commit("a"), Fate::kDurable);
+  ASSERT_EQ(Commit("a"), ProposalResult::kDurable);
   Save(4, "four");
   Save(3, "three");
   Save(4, "four again");
@@ -122,7 +122,7 @@ TEST_F(GroupOfOne, AnOlderSnapshotThanTheLastIsIgnored) {
 // Both wait for the slow thread, and the later word must not take back what the first has done.
 TEST_F(GroupOfOne, AnOlderSnapshotGivenMeanwhileDoesNotReplaceTheNewer) {
   Up();
-  ASSERT_EQ(Commit("a"), Fate::kDurable);
+  ASSERT_EQ(Commit("a"), ProposalResult::kDurable);
   At(1).inputs.push_back(SnapshotGiven{4, "four"});
   At(1).inputs.push_back(SnapshotGiven{3, "three"});
   Settle();
@@ -137,17 +137,18 @@ TEST_F(GroupOfOne, FailedFlushOfASnapshotEndsTheNode) {
   disk().FailSyncAt(1);
   Save(2, "two");
   EXPECT_THAT(At(1).deaths, SizeIs(1));
-  std::vector<Fate> fates;
-  At(1).inputs.push_back(ProposalAsked{"after", 2, [&fates](Fate fate) { fates.push_back(fate); }});
+  std::vector<ProposalResult> fates;
+  At(1).inputs.push_back(
+      ProposalAsked{"after", 2, [&fates](ProposalResult fate) { fates.push_back(fate); }});
   Settle();
-  EXPECT_THAT(fates, ElementsAre(Fate::kInDoubt)) << "nothing is written after that";
+  EXPECT_THAT(fates, ElementsAre(ProposalResult::kInDoubt)) << "nothing is written after that";
 }
 
 TEST_F(GroupOfOne, ALostEndIsDamageHoweverTheProcessEnded) {
   for (const bool clean : {false, true}) {
     nodes_.clear();
     Up();
-    ASSERT_EQ(Commit("last words"), Fate::kDurable);
+    ASSERT_EQ(Commit("last words"), ProposalResult::kDurable);
     if (clean) At(1).engine->Close();
     const std::string segment = kDirectory + "/" + SegmentName(1);
     const std::string bytes = disk().Content(segment);
@@ -173,7 +174,7 @@ TEST_F(GroupOfOne, StartOnAFullDiskUsesTheSpareAndThenWaitsForRoom) {
   disk().UnlimitedRoom();
   Tick(60);
   EXPECT_EQ(Leader(), 1u);
-  EXPECT_EQ(Commit("there is room"), Fate::kDurable);
+  EXPECT_EQ(Commit("there is room"), ProposalResult::kDurable);
   EXPECT_THAT(At(1).deaths, IsEmpty());
 }
 
@@ -181,18 +182,18 @@ TEST_F(GroupOfOne, AFullDiskRefusesAndLaterProposalsSucceed) {
   Up();
   disk().SetRoom(0);
   std::vector<std::string> kept = {"first"};
-  Fate fate = Fate::kDurable;
-  for (int i = 0; i < 20 && fate == Fate::kDurable; ++i) {
+  ProposalResult fate = ProposalResult::kDurable;
+  for (int i = 0; i < 20 && fate == ProposalResult::kDurable; ++i) {
     const std::string record = std::to_string(i) + std::string(900, 'x');
     fate = Commit(record);
-    if (fate == Fate::kDurable) kept.push_back(record);
+    if (fate == ProposalResult::kDurable) kept.push_back(record);
   }
-  EXPECT_EQ(fate, Fate::kRefused);
-  EXPECT_EQ(Commit("none"), Fate::kRefused);
+  EXPECT_EQ(fate, ProposalResult::kRefused);
+  EXPECT_EQ(Commit("none"), ProposalResult::kRefused);
   disk().UnlimitedRoom();
   ASSERT_EQ(WaitLeader(), 1u);
   kept.push_back("there is room again" + std::string(900, 'y'));
-  EXPECT_EQ(Commit(kept.back()), Fate::kDurable);
+  EXPECT_EQ(Commit(kept.back()), ProposalResult::kDurable);
   EXPECT_EQ(Applied(1), kept);
   Kill(1);
   ASSERT_TRUE(Start(1).ok());

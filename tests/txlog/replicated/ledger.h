@@ -34,7 +34,7 @@ class Ledger {
   }
   // Given to an engine that may take it, in this order; names are never used twice.
   void Proposed(const std::string& name, Term term);
-  void Answered(const std::string& name, Fate fate);
+  void Answered(const std::string& name, ProposalResult fate);
   // A read was answered: whatever was acknowledged before is known to the owner.
   void ReadAnswered(const AppliedState& owner);
   // Holds all that the owner was told against the promises. To be called after each step of the

@@ -57,9 +57,9 @@ class LogTest : public testing::Test {
     return ReplicatedLog::Open(options_, nullptr, listener);
   }
 
-  static Fate Propose(DecisionLog& log, std::string record, Term term) {
-    std::promise<Fate> fate;
-    log.Propose(std::move(record), term, [&fate](Fate f) { fate.set_value(f); });
+  static ProposalResult Propose(DecisionLog& log, std::string record, Term term) {
+    std::promise<ProposalResult> fate;
+    log.Propose(std::move(record), term, [&fate](ProposalResult f) { fate.set_value(f); });
     return fate.get_future().get();
   }
 
@@ -87,8 +87,9 @@ TEST_F(LogTest, TellsEverythingAgainAfterARestart) {
   {
     RecordingListener listener;
     auto log = MustOpen(listener);
-    EXPECT_EQ(Propose(*log, "a", 2), Fate::kDurable) << "it leads before it takes anything";
-    EXPECT_EQ(Propose(*log, "b", 2), Fate::kDurable);
+    EXPECT_EQ(Propose(*log, "a", 2), ProposalResult::kDurable)
+        << "it leads before it takes anything";
+    EXPECT_EQ(Propose(*log, "b", 2), ProposalResult::kDurable);
     ASSERT_TRUE(listener.WaitApplied(5));
     EXPECT_THAT(listener.story(), ElementsAre("lead 2", "apply 1 1 first", "apply 2 1", "apply 3 2",
                                               "apply 4 2 a", "apply 5 2 b"));
@@ -116,8 +117,8 @@ TEST_F(LogTest, OneThreadWorksForAllGroupsOfANode) {
   }
   const auto thread_of = [](ReplicatedLog& one) {
     std::promise<std::thread::id> thread;
-    one.Propose("record", 2, [&thread](Fate fate) {
-      EXPECT_EQ(fate, Fate::kDurable);
+    one.Propose("record", 2, [&thread](ProposalResult fate) {
+      EXPECT_EQ(fate, ProposalResult::kDurable);
       thread.set_value(std::this_thread::get_id());
     });
     return thread.get_future().get();
@@ -127,7 +128,9 @@ TEST_F(LogTest, OneThreadWorksForAllGroupsOfANode) {
   constexpr int kLast = 50;
   std::atomic<int> durable = 0;
   for (int i = 0; i < kLast; ++i) {
-    further[1]->Propose("last", 2, [&](Fate fate) { durable += fate == Fate::kDurable ? 1 : 0; });
+    further[1]->Propose("last", 2, [&](ProposalResult fate) {
+      durable += fate == ProposalResult::kDurable ? 1 : 0;
+    });
   }
   further[1].reset();
   EXPECT_EQ(durable, kLast) << "what was asked for before is taken up";
@@ -158,7 +161,7 @@ TEST_F(LogTest, WhatComesForSeveralGroupsTogetherIsForcedOnce) {
   {
     std::array<RecordingListener, 4> listeners;
     auto logs = open_all(listeners);
-    for (auto& log : logs) ASSERT_EQ(Propose(*log, "alone", 2), Fate::kDurable);
+    for (auto& log : logs) ASSERT_EQ(Propose(*log, "alone", 2), ProposalResult::kDurable);
     for (size_t group = 0; group < logs.size(); ++group) {
       ASSERT_TRUE(disk_.WaitForced(directory_of(group) + "/segment.spare", options_.segment_bytes));
     }
@@ -168,8 +171,8 @@ TEST_F(LogTest, WhatComesForSeveralGroupsTogetherIsForcedOnce) {
     logs[0]->ListMembers([&](const GroupProgress&) {
       before = disk_.syncs();
       for (auto& log : logs) {
-        log->Propose("together", 2, [&](Fate fate) {
-          EXPECT_EQ(fate, Fate::kDurable);
+        log->Propose("together", 2, [&](ProposalResult fate) {
+          EXPECT_EQ(fate, ProposalResult::kDurable);
           durable.count_down();
         });
       }
@@ -210,22 +213,22 @@ TEST_F(LogTest, WhatGoesWithTheNextSharesItsForcedWrite) {
   ForcedSizes sizes;
   options_.observer = &sizes;
   RecordingListener listener;
-  std::vector<Fate> fates;  // Of the log thread alone until it has ended.
-  auto note = [&fates](Fate fate) { fates.push_back(fate); };
+  std::vector<ProposalResult> fates;  // Of the log thread alone until it has ended.
+  auto note = [&fates](ProposalResult fate) { fates.push_back(fate); };
   auto log = MustOpen(listener);
   ASSERT_TRUE(listener.WaitApplied(3));
   const size_t before = sizes.records().size();
   for (int i = 0; i < 20; ++i) {
     log->ProposeWithNext("lazy", 2, note);
-    EXPECT_EQ(Propose(*log, "next", 2), Fate::kDurable);
+    EXPECT_EQ(Propose(*log, "next", 2), ProposalResult::kDurable);
   }
   log->ProposeWithNext("last", 2, note);  // Nothing comes behind which it could go.
   log.reset();
   const std::vector<size_t> all = sizes.records();
   EXPECT_EQ(std::vector<size_t>(all.begin() + static_cast<ptrdiff_t>(before), all.end()),
             std::vector<size_t>(20, 2));
-  std::vector<Fate> expected(20, Fate::kDurable);
-  expected.push_back(Fate::kInDoubt);
+  std::vector<ProposalResult> expected(20, ProposalResult::kDurable);
+  expected.push_back(ProposalResult::kInDoubt);
   EXPECT_EQ(fates, expected);
   const std::vector<std::string> story = listener.story();
   ASSERT_GE(story.size(), 6u);
@@ -260,7 +263,8 @@ TEST_F(LogTest, FinishesWhatWasProposedBeforeItStops) {
   auto log = MustOpen(listener);
   std::atomic<int> durable{0};
   for (int i = 0; i < 200; ++i) {
-    log->Propose("r" + std::to_string(i), 2, [&](Fate fate) { durable += fate == Fate::kDurable; });
+    log->Propose("r" + std::to_string(i), 2,
+                 [&](ProposalResult fate) { durable += fate == ProposalResult::kDurable; });
   }
   log.reset();
   EXPECT_EQ(durable, 200);
@@ -272,7 +276,7 @@ TEST_F(LogTest, BarrierComesAfterEverythingCommittedBefore) {
   RecordingListener listener;
   auto log = MustOpen(listener);
   for (int i = 0; i < 50; ++i) {
-    EXPECT_EQ(Propose(*log, "r", 2), Fate::kDurable);
+    EXPECT_EQ(Propose(*log, "r", 2), ProposalResult::kDurable);
     std::promise<std::pair<Status, size_t>> answer;
     log->ReadBarrier([&](Status s) { answer.set_value({s, listener.applied().size()}); });
     auto [status, applied] = answer.get_future().get();
@@ -289,7 +293,7 @@ TEST_F(LogTest, BatchesWhatGathersWhileTheDiskIsBusy) {
   // The log thread is held inside `done`, as by a slow flush.
   std::promise<void> held, gathered;
   std::shared_future<void> all_there = gathered.get_future().share();
-  log->Propose("holds", 2, [&held, all_there](Fate) {
+  log->Propose("holds", 2, [&held, all_there](ProposalResult) {
     held.set_value();
     all_there.wait();
   });
@@ -298,7 +302,7 @@ TEST_F(LogTest, BatchesWhatGathersWhileTheDiskIsBusy) {
   std::atomic<int> after{0};
   std::promise<void> last;
   for (int i = 0; i < 100; ++i) {
-    log->Propose("r", 2, [&, i](Fate) {
+    log->Propose("r", 2, [&, i](ProposalResult) {
       after = disk_.syncs();
       if (i == 99) last.set_value();
     });
@@ -318,13 +322,13 @@ TEST_F(LogTest, SnapshotsWhenWantedAndStartsFromThem) {
     auto log = MustOpen(listener);
     EXPECT_EQ(listener.snapshots_wanted(), 0);
     const std::string record(1000, 'r');
-    for (int i = 0; i < 300; ++i) ASSERT_EQ(Propose(*log, record, 2), Fate::kDurable);
+    for (int i = 0; i < 300; ++i) ASSERT_EQ(Propose(*log, record, 2), ProposalResult::kDurable);
     ASSERT_TRUE(listener.WaitApplied(303));
     EXPECT_EQ(listener.snapshots_wanted(), 1) << "once, until it is given";
     covered = listener.applied().back().index;
     log->SaveSnapshot(covered, "the state");
     // Growth is counted from the snapshot on.
-    for (int i = 0; i < 300; ++i) ASSERT_EQ(Propose(*log, record, 2), Fate::kDurable);
+    for (int i = 0; i < 300; ++i) ASSERT_EQ(Propose(*log, record, 2), ProposalResult::kDurable);
     // The segment is deleted only after a background thread has written the snapshot.
     EXPECT_TRUE(test_support::WaitUntil(
         [&] { return !disk_.Exists(options_.directory + "/segment-00000000000000000001"); }));
@@ -348,12 +352,12 @@ TEST_F(LogTest, FailedFlushEndsTheLogAndLeavesProposalsInDoubt) {
   const std::string spare = options_.directory + "/" + std::string(kSpareFile);
   ASSERT_TRUE(disk_.WaitForced(spare, options_.segment_bytes));
   disk_.FailSyncAt(1);
-  std::vector<Fate> lost;  // Of the log thread alone until it has ended.
-  log->Propose("lost?", 2, [&lost](Fate fate) { lost.push_back(fate); });
+  std::vector<ProposalResult> lost;  // Of the log thread alone until it has ended.
+  log->Propose("lost?", 2, [&lost](ProposalResult fate) { lost.push_back(fate); });
   EXPECT_THAT(death.get_future().get().message(), HasSubstr("Input/output error"));
-  EXPECT_EQ(Propose(*log, "after", 2), Fate::kInDoubt) << "nothing is written after that";
+  EXPECT_EQ(Propose(*log, "after", 2), ProposalResult::kInDoubt) << "nothing is written after that";
   log.reset();
-  EXPECT_THAT(lost, ElementsAre(Fate::kInDoubt));
+  EXPECT_THAT(lost, ElementsAre(ProposalResult::kInDoubt));
   EXPECT_EQ(listener.applied().size(), 3u);
 }
 

@@ -51,7 +51,7 @@ struct Apply {
   std::vector<Applied> entries;
 };
 struct ProposalFates {
-  Fate fate = Fate::kRefused;
+  ProposalResult fate = ProposalResult::kRefused;
   std::vector<uint64_t> ids;
 };
 // This process has won `term` or, if `leads` is false, is not the leader.
@@ -82,11 +82,11 @@ struct SnapshotTaken {
   Index index = 0;
 };
 // A health problem of this process, described for operators. Empty: the problem has cleared.
-struct Trouble {
+struct HealthProblem {
   std::string what;
   std::string alarm;  // The etcd alarm that causes it, if any.
 
-  bool operator==(const Trouble&) const = default;
+  bool operator==(const HealthProblem&) const = default;
 };
 // The data in etcd is invalid or belongs to another group, so continuing would risk data loss.
 // Terminate the process; `why` is for the operator.
@@ -97,6 +97,6 @@ struct Halt {
 using Action =
     std::variant<SendTxn, GrantLease, KeepLease, RevokeLease, StartWatch, StopWatch, Restore, Apply,
                  ProposalFates, LeadershipChanged, LeaderKnown, ReadReady, ReadsRefused,
-                 SnapshotWanted, Resigned, SnapshotTaken, Trouble, Halt>;
+                 SnapshotWanted, Resigned, SnapshotTaken, HealthProblem, Halt>;
 
 }  // namespace assent::txlog::etcd

@@ -20,10 +20,10 @@ void Member::On(Watched& event) {
   bool fits = true;
   for (const Change& change : event.changes) {
     revision_ = std::max(revision_, change.now.mod_revision);
-    if (IsOurVictory(change)) {
+    if (IsOwnCampaignWin(change)) {
       // The owner must learn of its leadership before it receives the first entry of the term.
       if (!entries.empty()) Do(Apply{std::move(entries)});
-      return StartReign(change.now.create_revision);
+      return BecomeLeader(change.now.create_revision);
     }
     fits = fits && !broken_ && TakeChange(change, &entries);
     if (!fits || broken_) break;
@@ -40,7 +40,7 @@ void Member::On(WatchEnded& event) {
 
 // The watch may report a successful campaign before its response arrives. All earlier entries are
 // applied by then, and no other write can have come in between.
-bool Member::IsOurVictory(const Change& change) const {
+bool Member::IsOwnCampaignWin(const Change& change) const {
   if (campaign_ == 0 || change.deleted || change.now.key != layout_.leader()) return false;
   const std::optional<LeaderValue> value = ParseLeader(change.now.value);
   return value && value->owner == options_.owner && value->term == campaign_term_ &&
@@ -60,12 +60,12 @@ bool Member::TakeChange(const Change& change, std::vector<Applied>* entries) {
     if (now.mod_revision <= leader_known_at_) return true;
     leader_known_at_ = now.mod_revision;
     if (change.deleted) {
-      KnowLeader({});
+      UpdateLeader({});
       return true;
     }
     std::optional<LeaderValue> value = ParseLeader(now.value);
     if (!value) return false;
-    KnowLeader(Leader{now.create_revision, std::move(*value)});
+    UpdateLeader(Leader{now.create_revision, std::move(*value)});
     return true;
   }
   if (change.deleted) return true;                // Batches that a snapshot covers.
@@ -96,7 +96,7 @@ void Member::RemoveOwnKey() {
   if (campaign_ != 0 || removal_ != 0) return;
   if (!Due(campaign_retry_)) return;
   removal_ = Send({Kind::kRemoveOwnKey},
-                  {.compares = {{.key = layout_.leader(), .revision = leader_->reign}},
+                  {.compares = {{.key = layout_.leader(), .revision = leader_->leader_revision}},
                    .then = {Delete{layout_.leader()}}});
   // The watch reports the deletion. Until then, back off instead of resending at every step.
   Failed(campaign_retry_);
@@ -132,14 +132,14 @@ void Member::Campaign() {
 void Member::CampaignAnswered(Outcome& outcome) {
   campaign_ = 0;
   if (const auto* done = std::get_if<Done>(&outcome)) {
-    if (done->succeeded && applied_.slot == campaign_slot_) return StartReign(done->revision);
+    if (done->succeeded && applied_.slot == campaign_slot_) return BecomeLeader(done->revision);
     Failed(campaign_retry_);
     if (done->ranges.size() == 1 && !done->ranges[0].empty()) {
       const KeyValue& leader = done->ranges[0][0];
       std::optional<LeaderValue> value = ParseLeader(leader.value);
       if (value && done->revision > leader_known_at_) {
         leader_known_at_ = done->revision;
-        KnowLeader(Leader{leader.create_revision, std::move(*value)});
+        UpdateLeader(Leader{leader.create_revision, std::move(*value)});
       }
     } else if (++campaigns_behind_ >= kCampaignsBehindMax) {
       StartLoad(true);
@@ -148,7 +148,7 @@ void Member::CampaignAnswered(Outcome& outcome) {
   }
   Failed(campaign_retry_);
   // If the key was created nevertheless, the watch reports it, and RemoveOwnKey deletes it.
-  Tell(TroubleWith("cannot acquire leadership in etcd", outcome));
+  Tell(HealthProblemOf("cannot acquire leadership in etcd", outcome));
 }
 
 }  // namespace assent::txlog::etcd

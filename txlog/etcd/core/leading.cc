@@ -11,10 +11,10 @@ namespace assent::txlog::etcd {
 namespace {
 
 // The in-flight limit grows by one after this many batches have been written in order.
-constexpr uint64_t kInOrderForMore = 256;
+constexpr uint64_t kBatchesPerWindowIncrease = 256;
 // The leader steps down after this many responses show that a written batch is missing. One
 // response would already prove it.
-constexpr int kTimesUnfoundedMax = 3;
+constexpr int kMissingPredecessorMax = 3;
 // A leader steps down when etcd has accepted no write for this many lease periods, even if the
 // lease is still being renewed.
 constexpr int kLeasesWithoutAWrite = 2;
@@ -23,20 +23,20 @@ constexpr int kLeasesWithoutAWrite = 2;
 
 // ---- Start and end of leadership ----------------------------------------------------------------
 
-void Member::StartReign(Revision reign) {
+void Member::BecomeLeader(Revision leader_revision) {
   ASSENT_CHECK(phase_ == Phase::kFollowing);
   phase_ = Phase::kLeading;
   requests_.clear();
   campaign_ = removal_ = 0;
   ++watch_;
   Do(StopWatch{});
-  reign_ = reign;
+  leader_revision_ = leader_revision;
   term_ = campaign_term_;
   campaign_retry_ = {};
   campaigns_behind_ = 0;
   Tell({});
-  leader_known_at_ = reign;
-  leader_ = Leader{reign, {term_, options_.owner, options_.address}};
+  leader_known_at_ = leader_revision;
+  leader_ = Leader{leader_revision, {term_, options_.owner, options_.address}};
   Do(LeaderKnown{term_, options_.owner, options_.address});
   Do(LeadershipChanged{term_, true});
   std::vector<Applied> first = {{applied_.index + 1, term_, {}}};
@@ -44,7 +44,7 @@ void Member::StartReign(Revision reign) {
   NoteApplied(kBatchBytes + kRecordBytes);
   Do(Apply{std::move(first)});
   window_broken_ = false;
-  nothing_taken_since_.reset();
+  writes_failing_since_.reset();
   batch_retry_ = proof_retry_ = {};
   prove_at_ = now_ + options_.lease / 3;
   snapshot_wanted_ = false;
@@ -53,7 +53,7 @@ void Member::StartReign(Revision reign) {
 }
 
 // Stops sending. Batches that may have been written are in doubt; the applied stream resolves them.
-void Member::StepDown(Trouble why) {
+void Member::StepDown(HealthProblem why) {
   std::vector<uint64_t> refused, in_doubt;
   for (const Sent& sent : window_) {
     auto& fate =
@@ -64,8 +64,8 @@ void Member::StepDown(Trouble why) {
   for (const Proposal& one : pending_) refused.push_back(one.id);
   pending_.clear();
   pending_bytes_ = 0;
-  if (!refused.empty()) Do(ProposalFates{Fate::kRefused, std::move(refused)});
-  if (!in_doubt.empty()) Do(ProposalFates{Fate::kInDoubt, std::move(in_doubt)});
+  if (!refused.empty()) Do(ProposalFates{ProposalResult::kRefused, std::move(refused)});
+  if (!in_doubt.empty()) Do(ProposalFates{ProposalResult::kInDoubt, std::move(in_doubt)});
 
   std::vector<uint64_t> reads = std::exchange(barriers_, {});
   if (round_) reads.insert(reads.end(), round_->ids.begin(), round_->ids.end());
@@ -95,11 +95,11 @@ void Member::StepDown(Trouble why) {
     lease_retry_ = {};
     settling_ = 0;
   }
-  reign_ = 0;
+  leader_revision_ = 0;
   StartLoad(false);
 }
 
-void Member::ReignIsOver() {
+void Member::LeadershipLost() {
   if (settling_ != 0) return;  // Settle may be the cause; its response has more information.
   StepDown({"another process became the leader, or the lease expired", {}});
 }
@@ -109,10 +109,10 @@ void Member::ReignIsOver() {
 // however late it arrives. The batches in the log at that revision are durable, and the others will
 // never be written. When out of space, every etcd version still serves the revocation and the read,
 // whereas some reject all transactions.
-void Member::Settle(Trouble why) {
+void Member::Settle(HealthProblem why) {
   if (settling_ != 0) return;
   settling_why_ = std::move(why);
-  if (MutantOn(Mutant::kEtcdSettlesInReign)) return ReadReign(0);
+  if (MutantOn(Mutant::kEtcdSettlesInReign)) return ReadWrittenBatches(0);
   lease_request_ = 0;  // Ignore the response to an outstanding renewal.
   settling_ = next_request_++;
   Do(RevokeLease{settling_, lease_});
@@ -125,10 +125,10 @@ void Member::LeaseRevoked(const LeaseAnswered& event) {
   const bool known = event.what == LeaseAnswered::What::kGone && event.revision != 0;
   if (!open || !known) return StepDown(std::move(settling_why_));
   revision_ = std::max(revision_, event.revision);
-  ReadReign(event.revision);
+  ReadWrittenBatches(event.revision);
 }
 
-void Member::ReadReign(Revision at) {
+void Member::ReadWrittenBatches(Revision at) {
   settling_ =
       Send({Kind::kSettle},
            {.then = {Range{
@@ -166,7 +166,9 @@ void Member::ResignWhenDone() {
       Send({Kind::kResign}, {.compares = {StillLeads()}, .then = {Delete{layout_.leader()}}});
 }
 
-Compare Member::StillLeads() const { return {.key = layout_.leader(), .revision = reign_}; }
+Compare Member::StillLeads() const {
+  return {.key = layout_.leader(), .revision = leader_revision_};
+}
 
 // ---- Batches ------------------------------------------------------------------------------------
 
@@ -182,7 +184,7 @@ void Member::On(Propose& event) {
       refused.push_back(one.id);
     }
   }
-  if (!refused.empty()) Do(ProposalFates{Fate::kRefused, std::move(refused)});
+  if (!refused.empty()) Do(ProposalFates{ProposalResult::kRefused, std::move(refused)});
 }
 
 bool Member::MaySendBatch() const {
@@ -226,10 +228,10 @@ void Member::SendBatch(Sent& sent) {
   txn.then = {Put{key, Encode(sent.batch)}};
   txn.otherwise = {Range{.key = layout_.leader(), .keys_only = true},
                    Range{.key = key, .keys_only = true}};
-  sent.behind_known = sent.slot == applied_.slot + 1;
+  sent.predecessor_durable = sent.slot == applied_.slot + 1;
   sent.request = Send({Kind::kBatch, sent.slot}, std::move(txn));
   if (MutantOn(Mutant::kEtcdSentIsDurable)) {
-    Do(ProposalFates{Fate::kDurable, std::exchange(sent.ids, {})});
+    Do(ProposalFates{ProposalResult::kDurable, std::exchange(sent.ids, {})});
   }
 }
 
@@ -261,36 +263,37 @@ void Member::BatchAnswered(Slot slot, uint64_t request, Outcome& outcome) {
   if (done != nullptr) return BatchFailed(*sent, *done);
   window_broken_ = true;
   Failed(batch_retry_);
-  if (not_done == nullptr || not_done->why == NotDone::Why::kBusy) return NothingTaken(outcome);
+  if (not_done == nullptr || not_done->why == NotDone::Why::kBusy)
+    return SettleIfWritesStalled(outcome);
   if (not_done->why != NotDone::Why::kTooLarge) {
-    return Settle(TroubleWith("etcd rejected a log write", outcome));
+    return Settle(HealthProblemOf("etcd rejected a log write", outcome));
   }
   batch_bytes_max_ = std::max<uint64_t>(batch_bytes_max_ / 2, 1);
-  Settle(TroubleWith("etcd's max-request-bytes is too small", outcome));
+  Settle(HealthProblemOf("etcd's max-request-bytes is too small", outcome));
 }
 
 // An unrecognized error may persist forever while etcd keeps renewing the lease, because renewals
 // do not pass through its log.
-void Member::NothingTaken(const Outcome& outcome) {
-  if (!nothing_taken_since_) nothing_taken_since_ = now_;
-  if (now_ - *nothing_taken_since_ < kLeasesWithoutAWrite * options_.lease) return;
-  Settle(TroubleWith("writes to etcd have failed for too long", outcome));
+void Member::SettleIfWritesStalled(const Outcome& outcome) {
+  if (!writes_failing_since_) writes_failing_since_ = now_;
+  if (now_ - *writes_failing_since_ < kLeasesWithoutAWrite * options_.lease) return;
+  Settle(HealthProblemOf("writes to etcd have failed for too long", outcome));
 }
 
 void Member::BatchFailed(Sent& sent, const Done& done) {
   if (done.ranges.size() != 2) return Break("unexpected response from etcd to a write");
   const auto& leader = done.ranges[0];
-  if (leader.empty() || leader[0].create_revision != reign_) {
-    return ReignIsOver();
+  if (leader.empty() || leader[0].create_revision != leader_revision_) {
+    return LeadershipLost();
   }
   // No other process writes the slot in this term: an earlier attempt succeeded, and its response
   // was lost.
   if (!done.ranges[1].empty()) return DurableUpTo(sent.slot);
   window_broken_ = true;
-  if (sent.behind_known) {
+  if (sent.predecessor_durable) {
     // The predecessor is missing, although no leader deletes the last applied batch.
     Failed(batch_retry_);
-    if (++sent.times_unfounded < kTimesUnfoundedMax) return;
+    if (++sent.times_predecessor_missing < kMissingPredecessorMax) return;
     return StepDown(
         {"the group is damaged: another client deleted " + layout_.Log(sent.slot - 1) + " in etcd",
          {}});
@@ -316,13 +319,13 @@ void Member::DurableUpTo(Slot slot) {
     NoteApplied(bytes);
     ids.insert(ids.end(), sent.ids.begin(), sent.ids.end());
     window_.pop_front();
-    if (++in_order_ % kInOrderForMore == 0) {
+    if (++in_order_ % kBatchesPerWindowIncrease == 0) {
       in_flight_limit_ = std::min(in_flight_limit_ + 1, options_.batches_in_flight_max);
     }
   }
   batch_retry_ = {};
-  nothing_taken_since_.reset();
-  if (!ids.empty()) Do(ProposalFates{Fate::kDurable, std::move(ids)});
+  writes_failing_since_.reset();
+  if (!ids.empty()) Do(ProposalFates{ProposalResult::kDurable, std::move(ids)});
   Do(Apply{std::move(entries)});
   AnswerReads();
   WantSnapshot();
@@ -362,17 +365,17 @@ void Member::ProofAnswered(Outcome& outcome) {
     barriers_behind_ = std::max(barriers_behind_, round.behind);
     Failed(proof_retry_);
     const auto* no = std::get_if<NotDone>(&outcome);
-    if (no == nullptr || no->why == NotDone::Why::kBusy) return NothingTaken(outcome);
-    return Settle(TroubleWith("etcd rejected a log write", outcome));
+    if (no == nullptr || no->why == NotDone::Why::kBusy) return SettleIfWritesStalled(outcome);
+    return Settle(HealthProblemOf("etcd rejected a log write", outcome));
   }
   const bool leads = done->ranges.size() == 1 && done->ranges[0].size() == 1 &&
-                     done->ranges[0][0].create_revision == reign_;
+                     done->ranges[0][0].create_revision == leader_revision_;
   if (!leads) {
     barriers_.insert(barriers_.begin(), round.ids.begin(), round.ids.end());
-    return ReignIsOver();
+    return LeadershipLost();
   }
   proof_retry_ = {};
-  nothing_taken_since_.reset();
+  writes_failing_since_.reset();
   if (MutantOn(Mutant::kEtcdReadSkipsWindow)) round.behind = 0;
   if (!round.ids.empty()) proved_.push_back(std::move(round));
   AnswerReads();

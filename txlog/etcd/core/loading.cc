@@ -13,11 +13,11 @@ namespace {
 
 // The page size limit doubles after this many consecutive successful pages. It must exceed two: if
 // only one batch fits in a page, the first page of a load holds a batch that is already applied.
-constexpr uint64_t kPagesForMore = 8;
+constexpr uint64_t kPagesPerLimitIncrease = 8;
 
 // An apparent data loss that a stale read could explain must be confirmed by this many reads
 // through etcd's log, and must persist for a lease period.
-constexpr int kTimesToBelieve = 3;
+constexpr int kLossConfirmations = 3;
 
 // Whether the response may have been too large for the connection or for the timeout.
 bool MayBeTooLong(const Outcome& outcome) {
@@ -51,7 +51,7 @@ void Member::LoadAnswered(Kind kind, Outcome& outcome) {
   auto* done = std::get_if<Done>(&outcome);
   if (done == nullptr) {
     // The revision may also have been compacted meanwhile. Restart at the current revision.
-    Tell(TroubleWith("cannot read the log from etcd", outcome));
+    Tell(HealthProblemOf("cannot read the log from etcd", outcome));
     if (kind == Kind::kLoadLog && MayBeTooLong(outcome)) PageTooLong();
     return StartLoad(true);
   }
@@ -60,7 +60,7 @@ void Member::LoadAnswered(Kind kind, Outcome& outcome) {
 }
 
 // Returns why the group's data appears lost or replaced; empty if this member can continue.
-std::string Member::WhatIsLost(const Done& head) const {
+std::string Member::DescribeDataLoss(const Done& head) const {
   if (head.ranges[0].empty() || head.ranges[1].empty()) {
     return "there is no group under " + options_.prefix +
            " in etcd: it was never bootstrapped, or was removed";
@@ -86,9 +86,9 @@ std::string Member::WhatIsLost(const Done& head) const {
   return "";
 }
 
-void Member::BelieveWhenLasting(std::string why) {
-  if (!doubt_) doubt_ = Doubt{.since = now_};
-  if (doubt_->times++ >= kTimesToBelieve && now_ - doubt_->since >= options_.lease) {
+void Member::HaltIfConfirmed(std::string why) {
+  if (!doubt_) doubt_ = SuspectedLoss{.since = now_};
+  if (doubt_->times++ >= kLossConfirmations && now_ - doubt_->since >= options_.lease) {
     return Break(std::move(why));
   }
   Tell({"reading etcd again to confirm: " + why, {}});
@@ -100,8 +100,8 @@ void Member::HeadRead(Done& done) {
   for (const auto& range : done.ranges) {
     if (range.size() > 1) return Break("unexpected response from etcd to a read");
   }
-  if (std::string lost = WhatIsLost(done); !lost.empty())
-    return BelieveWhenLasting(std::move(lost));
+  if (std::string lost = DescribeDataLoss(done); !lost.empty())
+    return HaltIfConfirmed(std::move(lost));
   doubt_.reset();
   const KeyValue& identity = done.ranges[0][0];
   identity_ = identity.value;
@@ -196,7 +196,7 @@ void Member::LogRead(Done& done) {
 // Adjusts the page size so that a response holds about page_bytes, whatever the size of the
 // batches.
 void Member::PageRead(uint64_t bytes) {
-  if (++page_.in_order % kPagesForMore == 0) {
+  if (++page_.in_order % kPagesPerLimitIncrease == 0) {
     page_.keys_max = std::min(page_.keys_max * 2, Page::kKeysMax);
   }
   page_.keys = bytes > options_.page_bytes ? page_.keys / 2 : page_.keys * 2;
@@ -225,7 +225,7 @@ void Member::Loaded() {
   // the next leader is elected.
   if (load_.leader && load_.leader->value.owner != options_.owner) Tell({});
   leader_known_at_ = load_.revision;
-  KnowLeader(std::move(load_.leader));
+  UpdateLeader(std::move(load_.leader));
   Do(StartWatch{++watch_, layout_.group_begin(), layout_.group_end(), load_.revision + 1});
 }
 
@@ -258,7 +258,7 @@ bool Member::Joins(const std::vector<KeyValue>& page) {
 
 void Member::NoteApplied(uint64_t bytes) {
   slots_.push_back({applied_.slot, applied_.term, applied_.index, bytes});
-  bytes_behind_snapshot_ += bytes;
+  bytes_since_snapshot_ += bytes;
 }
 
 void Member::NoteSnapshot(const SnapshotValue& value, Revision changed) {
@@ -267,9 +267,9 @@ void Member::NoteSnapshot(const SnapshotValue& value, Revision changed) {
   snapshot_ = value;
   snapshot_wanted_ = false;
   while (!slots_.empty() && slots_.front().slot < value.slot) slots_.pop_front();
-  bytes_behind_snapshot_ = 0;
+  bytes_since_snapshot_ = 0;
   for (const SlotEnd& one : slots_) {
-    if (one.slot > value.slot) bytes_behind_snapshot_ += one.bytes;
+    if (one.slot > value.slot) bytes_since_snapshot_ += one.bytes;
   }
 }
 

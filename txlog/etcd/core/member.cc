@@ -74,7 +74,7 @@ void Member::Break(std::string why) {
   Do(Halt{std::move(why)});
 }
 
-void Member::Tell(Trouble trouble) {
+void Member::Tell(HealthProblem trouble) {
   if (trouble == trouble_) return;
   trouble_ = std::move(trouble);
   Do(trouble_);
@@ -112,7 +112,7 @@ void Member::On(TxnAnswered& event) {
       removal_ = 0;
       if (std::holds_alternative<Done>(event.outcome)) return;
       Failed(campaign_retry_);
-      Tell(TroubleWith("cannot release a stale leader key in etcd", event.outcome));
+      Tell(HealthProblemOf("cannot release a stale leader key in etcd", event.outcome));
       return;
     case Kind::kBatch:
       return BatchAnswered(found.mapped().slot, event.request, event.outcome);
@@ -157,7 +157,7 @@ void Member::On(LeaseAnswered& event) {
       lease_ = event.lease;
       lease_until_ = std::max(lease_until_, lease_asked_ + event.ttl - options_.lease_margin);
       lease_retry_ = {lease_asked_ + event.ttl / 3, {}};
-      if (phase_ == Phase::kFollowing && !announced_) KnowLeader(leader_);
+      if (phase_ == Phase::kFollowing && !announced_) UpdateLeader(leader_);
       return;
     case LeaseAnswered::What::kGone:
       lease_ = 0;
@@ -169,7 +169,7 @@ void Member::On(LeaseAnswered& event) {
       Failed(lease_retry_);
       if (phase_ != Phase::kLeading && !LeaseHolds()) {
         Tell({"cannot obtain a lease from etcd: " + event.message, event.alarm});
-        DoubtLeader();
+        ReportLeaderUnknown();
       }
       return;
   }
@@ -177,15 +177,15 @@ void Member::On(LeaseAnswered& event) {
 
 // ---- Tracking the leader ------------------------------------------------------------------------
 
-void Member::DoubtLeader() {
+void Member::ReportLeaderUnknown() {
   if (!announced_) return;
   announced_ = false;
   Do(LeaderKnown{term_, 0, {}});
 }
 
-void Member::KnowLeader(std::optional<Leader> leader) {
+void Member::UpdateLeader(std::optional<Leader> leader) {
   const bool same = announced_ && leader.has_value() == leader_.has_value() &&
-                    (!leader || leader->reign == leader_->reign);
+                    (!leader || leader->leader_revision == leader_->leader_revision);
   leader_ = std::move(leader);
   if (leader_) term_ = std::max(term_, leader_->value.term);
   if (same) return;

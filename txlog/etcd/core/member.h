@@ -66,7 +66,7 @@ class Member {
     kResign,
   };
   // An apparent data loss that is not confirmed yet, because it may be due to a stale read.
-  struct Doubt {
+  struct SuspectedLoss {
     MonotonicTime since{};
     int times = 0;
   };
@@ -86,7 +86,7 @@ class Member {
     Slot slot = 0;
   };
   struct Leader {
-    Revision reign = 0;
+    Revision leader_revision = 0;
     LeaderValue value;
   };
   struct Load {
@@ -98,7 +98,7 @@ class Member {
     std::optional<Leader> leader;
   };
   // A partly read snapshot. Chunks are immutable, so a failed load can resume from here.
-  struct Pieces {
+  struct PartialSnapshot {
     std::optional<SnapshotValue> of;
     uint64_t count = 0;
     std::string state;
@@ -120,10 +120,11 @@ class Member {
     Slot slot = 0;
     Batch batch;
     std::vector<uint64_t> ids;
-    uint64_t request = 0;       // The request in flight, or 0.
-    bool unanswered = false;    // An attempt's result is unknown, so the batch may be written.
-    bool behind_known = false;  // The predecessor was known to be written at the last attempt.
-    int times_unfounded = 0;    // How often that predecessor was missing nevertheless.
+    uint64_t request = 0;     // The request in flight, or 0.
+    bool unanswered = false;  // An attempt's result is unknown, so the batch may be written.
+    bool predecessor_durable =
+        false;  // The predecessor was known to be written at the last attempt.
+    int times_predecessor_missing = 0;  // How often that predecessor was missing nevertheless.
 
     bool may_be_there() const { return request != 0 || unanswered; }
   };
@@ -156,16 +157,16 @@ class Member {
 
   void Do(Action action) { actions_.push_back(std::move(action)); }
   void Break(std::string why);
-  void Tell(Trouble trouble);
+  void Tell(HealthProblem trouble);
   uint64_t Send(Request request, Txn txn);
   bool Due(const Retry& retry) const { return now_ >= retry.at; }
   void Failed(Retry& retry);
   void Advance();
   void KeepLeaseAlive();
   bool LeaseHolds() const;
-  void KnowLeader(std::optional<Leader> leader);
+  void UpdateLeader(std::optional<Leader> leader);
   // Reports the leader as unknown: etcd has not answered for a lease period, so it may be gone.
-  void DoubtLeader();
+  void ReportLeaderUnknown();
 
   // ---- loading.cc ----
   void StartLoad(bool after_failure);
@@ -174,8 +175,8 @@ class Member {
   void SendLoadLog();
   void LoadAnswered(Kind kind, Outcome& outcome);
   void HeadRead(Done& done);
-  std::string WhatIsLost(const Done& head) const;
-  void BelieveWhenLasting(std::string why);
+  std::string DescribeDataLoss(const Done& head) const;
+  void HaltIfConfirmed(std::string why);
   void ChunkRead(Done& done);
   void LogRead(Done& done);
   void PageRead(uint64_t bytes);
@@ -190,18 +191,18 @@ class Member {
 
   // ---- following.cc ----
   bool TakeChange(const Change& change, std::vector<Applied>* entries);
-  bool IsOurVictory(const Change& change) const;
+  bool IsOwnCampaignWin(const Change& change) const;
   void Campaign();
   void CampaignAnswered(Outcome& outcome);
   void RemoveOwnKey();
 
   // ---- leading.cc ----
-  void StartReign(Revision reign);
-  void StepDown(Trouble why);
-  void ReignIsOver();
-  void Settle(Trouble why);
+  void BecomeLeader(Revision leader_revision);
+  void StepDown(HealthProblem why);
+  void LeadershipLost();
+  void Settle(HealthProblem why);
   void LeaseRevoked(const LeaseAnswered& event);
-  void ReadReign(Revision at);
+  void ReadWrittenBatches(Revision at);
   void SettleAnswered(Outcome& outcome);
   bool MaySendBatch() const;
   void Pump();
@@ -209,7 +210,7 @@ class Member {
   void SendAgain();
   void BatchAnswered(Slot slot, uint64_t request, Outcome& outcome);
   void BatchFailed(Sent& sent, const Done& done);
-  void NothingTaken(const Outcome& outcome);
+  void SettleIfWritesStalled(const Outcome& outcome);
   void DurableUpTo(Slot slot);
   Compare StillLeads() const;
   void Prove();
@@ -230,7 +231,7 @@ class Member {
   std::vector<Action> actions_;
   bool broken_ = false;
   bool may_send_batch_ = false;  // In this step.
-  Trouble trouble_;
+  HealthProblem trouble_;
   Phase phase_ = Phase::kLoading;
 
   uint64_t next_request_ = 1;
@@ -255,12 +256,12 @@ class Member {
   SnapshotValue snapshot_;         // index 0: there is none.
   Revision snapshot_changed_ = 0;  // The mod revision of the snapshot key.
   std::deque<SlotEnd> slots_;      // The applied slots, starting at the snapshot's.
-  uint64_t bytes_behind_snapshot_ = 0;
+  uint64_t bytes_since_snapshot_ = 0;
 
   bool load_under_way_ = false;
   Load load_;
-  std::optional<Doubt> doubt_;  // Set while kLoadHead responses suggest data loss.
-  Pieces pieces_;
+  std::optional<SuspectedLoss> doubt_;  // Set while kLoadHead responses suggest data loss.
+  PartialSnapshot pieces_;
   Page page_;
   Retry load_retry_;
   uint64_t watch_ = 0;
@@ -273,7 +274,7 @@ class Member {
   Retry campaign_retry_;
   MonotonicTime hold_off_until_{};  // After resigning, let other processes campaign first.
 
-  Revision reign_ = 0;
+  Revision leader_revision_ = 0;
   std::deque<Proposal> pending_;
   uint64_t pending_bytes_ = 0;
   std::deque<Sent> window_;
@@ -282,9 +283,9 @@ class Member {
   uint64_t in_order_ = 0;  // Batches since one overtook another.
   Retry batch_retry_;
   uint64_t batch_bytes_max_ = 0;
-  std::optional<MonotonicTime> nothing_taken_since_;  // Since writes and proofs began to fail.
+  std::optional<MonotonicTime> writes_failing_since_;  // Since writes and proofs began to fail.
   uint64_t settling_ = 0;  // Settle's request: the lease revocation, then the log read.
-  Trouble settling_why_;
+  HealthProblem settling_why_;
   std::vector<uint64_t> barriers_;  // Waiting for the next round.
   Slot barriers_behind_ = 0;
   std::optional<Round> round_;

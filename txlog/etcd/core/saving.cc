@@ -12,7 +12,7 @@ namespace assent::txlog::etcd {
 
 void Member::WantSnapshot() {
   const uint64_t batches = slots_.empty() ? 0 : slots_.back().slot - slots_.front().slot;
-  if (snapshot_wanted_ || (bytes_behind_snapshot_ < options_.snapshot_after_bytes &&
+  if (snapshot_wanted_ || (bytes_since_snapshot_ < options_.snapshot_after_bytes &&
                            batches < options_.snapshot_after_batches)) {
     return;
   }
@@ -92,17 +92,18 @@ void Member::SavingAnswered(Outcome& outcome) {
   if (const auto* done = std::get_if<Done>(&outcome)) {
     if (done->succeeded) return Saved(*done, done->revision);
     const bool whole = done->ranges.size() == 2;
-    if (whole && !done->ranges[0].empty() && done->ranges[0][0].create_revision == reign_ &&
+    if (whole && !done->ranges[0].empty() &&
+        done->ranges[0][0].create_revision == leader_revision_ &&
         saving_.step == Saving::Step::kSwitch && !done->ranges[1].empty() &&
         done->ranges[1][0].value == Text(saving_.value)) {
       // An earlier attempt succeeded, and its response was lost.
       return Saved(*done, done->ranges[1][0].mod_revision);
     }
-    return ReignIsOver();
+    return LeadershipLost();
   }
   if (const auto* no = std::get_if<NotDone>(&outcome);
       no != nullptr && no->why != NotDone::Why::kBusy) {
-    return Settle(TroubleWith("etcd rejected a snapshot", outcome));
+    return Settle(HealthProblemOf("etcd rejected a snapshot", outcome));
   }
   Failed(saving_.retry);
 }

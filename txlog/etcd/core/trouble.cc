@@ -48,7 +48,7 @@ std::string AlarmOf(const Outcome& outcome) {
   return no->why == NotDone::Why::kCorrupt ? kCorruptAlarm : "";
 }
 
-std::string InWords(const Outcome& outcome) {
+std::string DescribeError(const Outcome& outcome) {
   if (const auto* none = std::get_if<NoAnswer>(&outcome)) return none->message;
   const auto* no = std::get_if<NotDone>(&outcome);
   if (no == nullptr) return "";
@@ -61,8 +61,8 @@ std::string InWords(const Outcome& outcome) {
          "read and write permission on etcd_prefix";
 }
 
-Trouble TroubleWith(const std::string& what, const Outcome& outcome) {
-  return {what + ": " + InWords(outcome), AlarmOf(outcome)};
+HealthProblem HealthProblemOf(const std::string& what, const Outcome& outcome) {
+  return {what + ": " + DescribeError(outcome), AlarmOf(outcome)};
 }
 
 // From etcd's changelogs: 3.5.3 fixes etcd issue 13766; 3.4.20 (14254) and 3.5.7 (14884) accept

@@ -16,10 +16,10 @@ std::string Explain(std::string_view alarm);
 std::string AlarmOf(const Outcome& outcome);
 
 // etcd's error message, with the remedy if one is known. Empty for Done.
-std::string InWords(const Outcome& outcome);
+std::string DescribeError(const Outcome& outcome);
 
 // The health problem for the failure `what`, with the error and alarm of `outcome`.
-Trouble TroubleWith(const std::string& what, const Outcome& outcome);
+HealthProblem HealthProblemOf(const std::string& what, const Outcome& outcome);
 
 // The known bugs of this etcd version that affect the log; empty if there are none.
 std::string FaultsOf(std::string_view version);

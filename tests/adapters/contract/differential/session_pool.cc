@@ -108,7 +108,7 @@ std::optional<WorkError> SessionPool::End(Slot& slot, Ending ending) {
   const Decision decision = ending == Ending::kCommit ? Decision::kCommit : Decision::kAbort;
   const FinishAnswer answer =
       slot.session != nullptr && slot.session->AttachedWhenPrepared()
-          ? slot.session->FinishPrepared(decision, vote.evidence, JournalWord::kNothing)
+          ? slot.session->FinishPrepared(decision, vote.evidence, JournalState::kNothing)
           : FinishDetached({.decision = decision, .gid = gid_, .evidence = vote.evidence});
   if (answer.finish == Finish::kDone) return std::nullopt;
   // Fatal, because the branch may still hold locks.
