@@ -23,6 +23,7 @@ add_library(assent_coordinator_driver STATIC
   status/group_status.cc
   transactions/absent_branches.cc transactions/admission.cc transactions/attending_clients.cc transactions/client_branches.cc
   transactions/commit_barrier.cc transactions/end_batch.cc transactions/finishing_transactions.cc
+  transactions/branch_router.cc transactions/settlement.cc
   transactions/live_transactions.cc transactions/recorded_transactions.cc transactions/transaction_views.cc
   transactions/decision_report.cc transactions/one_phase_log.cc transactions/part_caller.cc transactions/read_barriers.cc transactions/views.cc)
 add_library(assent::coordinator_driver ALIAS assent_coordinator_driver)

@@ -71,7 +71,7 @@ void Snapshots::Open(const Gtrid& gtrid, std::function<void()> opened) {
   Opening& opening = openings_.at(gtrid);
   opening.opened = std::move(opened);
   if (!live_.IsActive(gtrid)) return std::exchange(opening.opened, nullptr)();
-  const LiveTransactions::Transaction& live = live_.all().at(gtrid);
+  const LiveTransaction& live = live_.all().at(gtrid);
   uint64_t request = UINT64_MAX;  // Agents count theirs from 1.
   for (const auto& [id, resource] : opening.awaited) {
     AgentRegistry::Link* link = node_.agents().Find(id);

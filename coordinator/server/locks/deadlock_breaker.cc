@@ -152,7 +152,7 @@ DeadlockBreaker::AppWork DeadlockBreaker::AppHeldWork() {
   std::erase_if(with_app_held_, [&](const Gtrid& gtrid) {
     const bool granted = live_.Granted(gtrid) != nullptr;
     if (!granted && !live_.IsUndecided(gtrid)) return true;
-    const LiveTransactions::Transaction& live = live_.all().at(gtrid);
+    const LiveTransaction& live = live_.all().at(gtrid);
     // Agents end the session of a one-phase commit that is no longer listed.
     const MonotonicTime overdue = live.times.commit_asked + std::chrono::seconds(1);
     if (granted && node_.now() < overdue) return false;

@@ -13,7 +13,7 @@
 namespace assent::coordinator {
 namespace {
 
-void NoteUndecided(const LiveTransactions::Transaction& live, MonotonicTime now,
+void NoteUndecided(const LiveTransaction& live, MonotonicTime now,
                    std::map<std::string, ResourceStatusView>* resources) {
   for (const CommitProtocol::Branch& branch : live.core->branches()) {
     const Bqual& bqual = branch.gid.bqual;

@@ -6,7 +6,7 @@
 namespace assent::coordinator {
 namespace {
 
-std::optional<Refusal> WhyNotAdded(Node& node, const LiveTransactions::Transaction& transaction,
+std::optional<Refusal> WhyNotAdded(Node& node, const LiveTransaction& transaction,
                                    const BranchAsked& asked) {
   const CommitProtocol& core = *transaction.core;
   if (transaction.isolation == GlobalIsolation::kSnapshot) {
@@ -50,7 +50,7 @@ BegunBranch Describe(const Node& node, const BranchAsked& asked) {
 }
 
 Answer<AddBranchAnswer> AddBranch(Node& node, LiveTransactions& live, const AddBranchCall& call) {
-  const LiveTransactions::Transaction& transaction = live.all().at(call.gtrid);
+  const LiveTransaction& transaction = live.all().at(call.gtrid);
   const CommitProtocol& core = *transaction.core;
   Register event{.id = {.open_id = call.open_id},
                  .branch = {.resource = call.branch.resource,

@@ -21,8 +21,7 @@ bool IsAmong(const CommitBarrier::Resources& resources, const Gid& gid) {
   return resources.empty() || resources.contains(gid.bqual.resource);
 }
 
-bool MayWriteTo(const CommitBarrier::Resources& resources,
-                const LiveTransactions::Transaction& live) {
+bool MayWriteTo(const CommitBarrier::Resources& resources, const LiveTransaction& live) {
   if (live.isolation == GlobalIsolation::kSnapshot) return false;
   return resources.empty() || std::ranges::any_of(live.core->branches(), [&](const auto& branch) {
            return IsAmong(resources, branch.gid);
@@ -30,8 +29,7 @@ bool MayWriteTo(const CommitBarrier::Resources& resources,
 }
 
 // A one-phase commit changes a single database, so it is never partly applied.
-bool IsBeingDecided(const CommitBarrier::Resources& resources,
-                    const LiveTransactions::Transaction& live) {
+bool IsBeingDecided(const CommitBarrier::Resources& resources, const LiveTransaction& live) {
   return live.core->phase() != CommitProtocol::Phase::kActive && live.core->granted() == nullptr &&
          MayWriteTo(resources, live);
 }

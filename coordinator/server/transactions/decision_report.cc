@@ -12,7 +12,7 @@ std::string Milliseconds(Duration took) {
   return std::to_string(tenths / 10) + "." + std::to_string(tenths % 10);
 }
 
-void LogDecision(const LiveTransactions::Transaction& live, const Settle& settle) {
+void LogDecision(const LiveTransaction& live, const Settle& settle) {
   if (!LogEnabled(LogLevel::kInfo) || settle.outcome == Outcome::kUnknown) return;
   const CommitProtocol& core = *live.core;
   const Phases took = PhasesOf(live.times, live.times.decided);
@@ -49,7 +49,7 @@ void CountSerializable(DriverMetrics& metrics, const Settle& settle) {
 }  // namespace
 
 // A commit that wrote has yet to be applied: it goes on in phase two.
-void ReportDecision(Node& node, LiveTransactions::Transaction& live, const Settle& settle) {
+void ReportDecision(Node& node, LiveTransaction& live, const Settle& settle) {
   Timeline& times = live.times;
   // The report of a one-phase commit is lazy, so its arrival does not measure the commit.
   const MonotonicTime now = settle.one_phase ? times.commit_asked : node.now();

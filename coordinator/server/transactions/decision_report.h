@@ -6,6 +6,6 @@
 
 namespace assent::coordinator {
 
-void ReportDecision(Node& node, LiveTransactions::Transaction& live, const Settle& settle);
+void ReportDecision(Node& node, LiveTransaction& live, const Settle& settle);
 
 }  // namespace assent::coordinator

@@ -16,7 +16,7 @@
 #include "coordinator/server/transactions/client_branches.h"
 #include "coordinator/server/transactions/decision_report.h"
 #include "coordinator/server/transactions/log_time.h"
-#include "coordinator/server/transactions/transaction_views.h"
+#include "coordinator/server/transactions/settlement.h"
 
 namespace assent::coordinator {
 namespace {
@@ -28,24 +28,10 @@ constexpr std::chrono::seconds kAhead{1};
 constexpr std::chrono::milliseconds kAskAgain{100};
 constexpr std::chrono::milliseconds kAskAgainMax{2'000};
 
-void HeldBy(const AgentRegistry::Link& link, BranchHolder& holder) {
-  holder.agent_id = link.hello.agent_id;
-  holder.incarnation = link.hello.incarnation;
-}
-
 // The round of the latest ballot sent to the voters.
 uint32_t RoundOf(const CommitProtocol& core) {
   const quorum::Proposer* proposer = ThreePhase::ProposerOf(core);
   return proposer != nullptr ? proposer->ballot().round : 0;
-}
-
-// A client treats an unknown abort cause as permanent. All clients understand a database's deadlock
-// refusal.
-std::optional<AbortReason> AsClientKnows(std::optional<AbortReason> reason, bool knows_deadlock) {
-  if (reason && reason->cause == AbortCause::kDeadlock && !knows_deadlock) {
-    reason->cause = AbortCause::kBranchVotedNo;
-  }
-  return reason;
 }
 
 }  // namespace
@@ -112,11 +98,11 @@ BeginAnswer LiveTransactions::Make(BeginCall& call, bool ahead) {
                     .group = group.group,
                     .epoch = node_.term(),
                     .seq = one_phase_.TakeSequenceNumber(one_phase)};
-  Transaction live{.label = std::move(call.label),
-                   .ahead = ahead,
-                   .process = call.client,
-                   .knows_deadlock = call.client != 0,
-                   .isolation = call.isolation};
+  LiveTransaction live{.label = std::move(call.label),
+                       .ahead = ahead,
+                       .process = call.client,
+                       .knows_deadlock = call.client != 0,
+                       .isolation = call.isolation};
   if (call.mode == Mode::kQuorum) {
     live.core = std::make_unique<ThreePhase>(gtrid, call.client_key);
   } else if (one_phase) {
@@ -137,7 +123,7 @@ BeginAnswer LiveTransactions::Make(BeginCall& call, bool ahead) {
                      .one_phase = one_phase,
                      .isolation = call.isolation};
   if (live.trace) answer.trace = live.trace->context;
-  if (!call.branches.empty()) answer.branches = RegisterAtBegin(live, call);
+  if (!call.branches.empty()) answer.branches = router_.RegisterAtBegin(live, call);
   live.client = shares_.Take(call.from);
   all_.emplace(gtrid, std::move(live));
   if (std::any_of(call.branches.begin(), call.branches.end(),
@@ -150,37 +136,9 @@ BeginAnswer LiveTransactions::Make(BeginCall& call, bool ahead) {
   return answer;
 }
 
-std::vector<BegunBranch> LiveTransactions::RegisterAtBegin(Transaction& live,
-                                                           const BeginCall& call) {
-  std::vector<BegunBranch> begun;
-  coordinator::RegisterAtBegin event;
-  std::vector<size_t> registered;  // Of `begun`, in the order of branch numbers.
-  for (const BranchAsked& asked : call.branches) {
-    begun.push_back(Describe(node_, asked));
-    NewBranch branch{.resource = asked.resource, .app_held = node_.AppHeldOf(asked.app_held)};
-    BranchHolder holder{.times = {.registered = node_.now()}};
-    if (!branch.app_held) {
-      // With several agents, it is unknown which will be asked to open the branch.
-      const AgentRegistry::Link* link = node_.agents().OnlyOneServing(asked.resource);
-      if (link == nullptr) continue;
-      HeldBy(*link, holder);
-      branch.holder = link->hello.incarnation;
-      begun.back().holder = link::HolderToken(branch.holder, call.isolation);
-    }
-    registered.push_back(begun.size() - 1);
-    live.holders.push_back(std::move(holder));
-    event.branches.push_back(std::move(branch));
-  }
-  live.core->Step(event);
-  for (const CommitProtocol::Branch& branch : live.core->branches()) {
-    begun[registered[branch.gid.bqual.branch]].gid = branch.gid;
-  }
-  return begun;
-}
-
 void LiveTransactions::Commit(CommitCall& call) {
   auto it = all_.find(call.gtrid);
-  Transaction& live = it->second;
+  LiveTransaction& live = it->second;
   if (live.committers.size() >= node_.limits().waiters_max) {
     call.reply(Refusal{ResourceExhausted(std::to_string(node_.limits().waiters_max) +
                                          " Commit calls are waiting for " + ToString(call.gtrid) +
@@ -192,7 +150,7 @@ void LiveTransactions::Commit(CommitCall& call) {
   if (first) live.prepare_deadline = node_.now() + node_.limits().prepare_timeout;
   if (first) live.times.commit_asked = node_.now();
   live.committers.push_back({call.wait_for_applied, std::move(call.reply)});
-  NotePreparingAgents(live, call.tickets);
+  router_.NotePreparingAgents(live, call.tickets);
   Deliver(call.gtrid, CommitAsked{std::move(call.tickets)});
   // Settled at once if nothing was written; proposed at once if every vote was among the tickets.
   it = all_.find(call.gtrid);
@@ -205,19 +163,6 @@ void LiveTransactions::Commit(CommitCall& call) {
 const Ticket* LiveTransactions::Granted(const Gtrid& gtrid) const {
   const auto it = all_.find(gtrid);
   return it == all_.end() ? nullptr : it->second.core->granted();
-}
-
-// Phase two of an app-held branch goes first to the agent that saw it prepared.
-void LiveTransactions::NotePreparingAgents(Transaction& live, const std::vector<Ticket>& tickets) {
-  for (const Ticket& ticket : tickets) {
-    const Bqual& bqual = ticket.gid.bqual;
-    if (bqual.branch >= live.core->branches().size()) continue;
-    const CommitProtocol::Branch& branch = live.core->branches()[bqual.branch];
-    if (!branch.app_held || branch.gid != ticket.gid) continue;
-    const AgentRegistry::Link* link =
-        node_.agents().FindIncarnation(bqual.resource, ticket.agent_incarnation);
-    if (link != nullptr) HeldBy(*link, live.holders[bqual.branch]);
-  }
 }
 
 void LiveTransactions::Rollback(RollbackCall& call) {
@@ -267,7 +212,7 @@ void LiveTransactions::Deliver(const Gtrid& gtrid, const Event& event, LinkId fr
   }
 }
 
-void LiveTransactions::NoteVotes(Transaction& live) {
+void LiveTransactions::NoteVotes(LiveTransaction& live) {
   if (!IsSet(live.times.commit_asked)) return;
   for (const CommitProtocol::Branch& branch : live.core->branches()) {
     const bool voted = branch.phase != CommitProtocol::BranchPhase::kOpen &&
@@ -280,58 +225,22 @@ void LiveTransactions::NoteVotes(Transaction& live) {
   }
 }
 
-void LiveTransactions::Perform(Transaction& live, const AcknowledgeRegistration& action,
+void LiveTransactions::Perform(LiveTransaction& live, const AcknowledgeRegistration& action,
                                LinkId from) {
-  const uint32_t branch = action.gid.bqual.branch;
-  const std::optional<AppHeld>& app_held = live.core->branches()[branch].app_held;
-  if (app_held) hooks_.app_held(action.gid.gtrid);
-  if (live.holders.size() <= branch) live.holders.resize(branch + 1);
-  SetOnce(live.holders[branch].times.registered, node_.now());
-  AgentRegistry::Link* link = node_.agents().Find(from);
-  if (link == nullptr) return;
-  // Skipped for a repeated request whose attempt has since been replaced.
-  if (live.core->branches()[branch].gid == action.gid) HeldBy(*link, live.holders[branch]);
-  ASSENT_FAILPOINT("coord.register.before_reply");
-  link->gathered.registered.push_back(
-      {.request = action.id.request,
-       .gid = action.gid,
-       .remaining = live.deadline - node_.now(),
-       .refusal = {},
-       .serializable = live.isolation == GlobalIsolation::kSerializable,
-       .promoted = app_held && app_held->promoted});
+  if (live.core->branches()[action.gid.bqual.branch].app_held) hooks_.app_held(action.gid.gtrid);
+  router_.Acknowledge(live, action, from);
 }
 
-void LiveTransactions::Perform(Transaction& live, const RefuseRegistration& action, LinkId from) {
-  AgentRegistry::Link* link = node_.agents().Find(from);
-  if (link == nullptr) return;
-  link->gathered.registered.push_back({.request = action.id.request,
-                                       .gid = std::nullopt,
-                                       .refusal = RefusalOf(action.why, live.core->gtrid())});
+void LiveTransactions::Perform(LiveTransaction& live, const RefuseRegistration& action,
+                               LinkId from) {
+  router_.Refuse(live, action, from);
 }
 
-void LiveTransactions::Perform(Transaction& live, const SendPrepare& action, LinkId) {
-  TellPrepare(live, live.core->branches()[action.gid.bqual.branch]);
+void LiveTransactions::Perform(LiveTransaction& live, const SendPrepare& action, LinkId) {
+  router_.RequestVote(live, live.core->branches()[action.gid.bqual.branch]);
 }
 
-// A disconnected agent gets the request if it reconnects in time.
-void LiveTransactions::TellPrepare(Transaction& live, const CommitProtocol::Branch& branch) {
-  BranchHolder& holder = live.holders[branch.gid.bqual.branch];
-  if (live.core->mode() == Mode::kParallel) {
-    AgentRegistry::Link* agent = node_.agents().FindAgent(holder.agent_id);
-    if (agent == nullptr || !agent->hello.recalls_votes) return;
-    return agent->gathered.prepares.push_back(
-        {.gid = branch.gid, .recall_from = holder.incarnation});
-  }
-  AgentRegistry::Link* link = LinkFor(live, branch);
-  if (link == nullptr) return;
-  if (branch.app_held) HeldBy(*link, holder);
-  SetOnce(holder.times.asked, node_.now());
-  link->gathered.prepares.push_back(
-      {branch.gid, live.prepare_deadline - node_.now(), node_.NewsOf(branch.app_held),
-       live.core->mode() == Mode::kQuorum ? VotersOf(live) : std::vector<quorum::VoterPlace>{}});
-}
-
-void LiveTransactions::Perform(Transaction& live, const ProposeCommit& action, LinkId) {
+void LiveTransactions::Perform(LiveTransaction& live, const ProposeCommit& action, LinkId) {
   // Without a STAGE record, only the term that issued the gtrid may decide it.
   const Term term = live.core->mode() == Mode::kParallel || MutantOn(Mutant::kLiveKeptAcrossTerms)
                         ? node_.term()
@@ -362,31 +271,11 @@ void LiveTransactions::Perform(Transaction& live, const ProposeCommit& action, L
                   });
 }
 
-void LiveTransactions::Perform(Transaction& live, const SendAbort& action, LinkId) {
-  const Gid& gid = action.gid;
-  const std::string& holder = live.holders[gid.bqual.branch].agent_id;
-  const bool deadlock =
-      live.core->abort() && (live.core->abort()->cause == AbortCause::kDeadlock ||
-                             live.core->abort()->cause == AbortCause::kSelfDeadlock);
-  AgentRegistry::Link* link = action.app_held ? node_.agents().Serving(gid.bqual.resource, holder)
-                                              : LinkOfHolder(live, gid);
-  if (link == nullptr) {
-    pending_aborts_.Add(holder, gid, action.app_held, deadlock);
-    // A prepared branch no longer needs the session that made it.
-    const CommitProtocol::Branch& branch = live.core->branches()[gid.bqual.branch];
-    if (branch.phase == CommitProtocol::BranchPhase::kYes) {
-      link = node_.agents().Serving(gid.bqual.resource, "");
-    }
-  }
-  if (link != nullptr) {
-    link->gathered.finishes.push_back({.gid = gid,
-                                       .commit = false,
-                                       .app_held = node_.NewsOf(action.app_held),
-                                       .deadlock = deadlock});
-  }
+void LiveTransactions::Perform(LiveTransaction& live, const SendAbort& action, LinkId) {
+  router_.Abort(live, action);
 }
 
-void LiveTransactions::Perform(Transaction& live, const Settle& action, LinkId) {
+void LiveTransactions::Perform(LiveTransaction& live, const Settle& action, LinkId) {
   live.to_end = action.to_end;
   if (live.to_end) {
     for (DecidedBranch& branch : live.to_end->branches) {
@@ -399,48 +288,12 @@ void LiveTransactions::Perform(Transaction& live, const Settle& action, LinkId) 
       (committed && (action.read_only || action.one_phase))) {
     one_phase_.Note(live.core->gtrid(), committed);
   }
-  const std::optional<AbortReason> abort = AsClientKnows(action.abort, live.knows_deadlock);
-  if (action.outcome == Outcome::kAborted) {
-    if (abort) node_.aborts().Remember(live.core->gtrid(), *abort);
-    for (const CommitWaiter& waiter : live.committers) {
-      waiter.Say({.outcome = Outcome::kAborted, .abort = abort});
-    }
-    live.committers.clear();
-  } else {
-    CommitAnswer answer{.outcome = action.outcome, .applied = action.read_only};
-    if (!action.read_only) {
-      for (const CommitProtocol::Branch& branch : live.core->branches()) {
-        if (branch.phase != CommitProtocol::BranchPhase::kYes) continue;
-        const bool left = branch.app_held && branch.app_held->finisher == Finisher::kApp;
-        const bool yours = left && branch.app_held->join.empty();
-        const char* by = yours ? "left to the application" : "left to a called service";
-        answer.pending.push_back({branch.gid, left ? by : "commit sent", yours});
-        if (left) node_.agents().NoteAppFinished(branch.gid.bqual.resource);
-        if (yours && !branch.voted_itself) {
-          answer.pending.back().later_evidence =
-              node_.LaterEvidenceOf(branch.gid, branch.evidence, branch.stamp);
-        }
-      }
-    }
-    // Callers that wait for APPLIED keep waiting in phase two.
-    std::vector<CommitWaiter> waiting;
-    for (CommitWaiter& waiter : live.committers) {
-      if (waiter.for_applied && !action.read_only) {
-        waiting.push_back(std::move(waiter));
-      } else {
-        waiter.Say(answer);
-      }
-    }
-    live.committers = std::move(waiting);
-  }
-  for (auto& reply : std::exchange(live.rollbackers, {})) {
-    reply(RollbackAnswer{.outcome = action.outcome, .abort = abort});
-  }
+  AnswerCallers(node_, live, action);
 }
 
 // Removes a settled transaction and, if it committed, moves it to phase two.
 void LiveTransactions::Retire(Map::iterator it) {
-  Transaction live = std::move(it->second);
+  LiveTransaction live = std::move(it->second);
   all_.erase(it);
   node_.timers().Cancel(live.deadline_timer);
   node_.timers().Cancel(live.prepare_timer);
@@ -457,21 +310,7 @@ void LiveTransactions::Retire(Map::iterator it) {
     }
     return;
   }
-  std::vector<BranchView> readers;
-  if (live.trace && live.trace->recorded) {
-    readers = ViewOf(node_, live).branches;
-    std::erase_if(readers,
-                  [](const BranchView& branch) { return branch.state != BranchState::kReadOnly; });
-  }
-  FinishingTransactions::Origin origin{.label = std::move(live.label),
-                                       .times = live.times,
-                                       .trace = live.trace,
-                                       .readers = std::move(readers),
-                                       .waiters = std::move(live.committers),
-                                       .holders = std::move(live.holders)};
-  for (const CommitProtocol::Branch& branch : live.core->branches()) {
-    if (branch.app_held) origin.app_held.emplace(branch.gid.bqual.branch, *branch.app_held);
-  }
+  FinishingTransactions::Origin origin = TakeOrigin(node_, live);
   if (live.to_end) {
     const DecisionTable::Begun* begun = node_.table().FindBegun(live.core->gtrid());
     const bool on_record = !committed && begun != nullptr && begun->aborted;
@@ -482,23 +321,6 @@ void LiveTransactions::Retire(Map::iterator it) {
 }
 
 // ---- Agents -------------------------------------------------------------------------------------
-
-// The link of the agent that holds the branch's session; null if it has none now.
-AgentRegistry::Link* LiveTransactions::LinkOfHolder(const Transaction& live, const Gid& gid) {
-  const BranchHolder& holder = live.holders[gid.bqual.branch];
-  AgentRegistry::Link* link = node_.agents().FindAgent(holder.agent_id);
-  if (link == nullptr || link->hello.incarnation != holder.incarnation) return nullptr;
-  return link;
-}
-
-// The link on which to request the branch's vote. Every agent of the resource can see an app-held
-// branch in the database.
-AgentRegistry::Link* LiveTransactions::LinkFor(const Transaction& live,
-                                               const CommitProtocol::Branch& branch) {
-  if (!branch.app_held) return LinkOfHolder(live, branch.gid);
-  const Bqual& bqual = branch.gid.bqual;
-  return node_.agents().Serving(bqual.resource, live.holders[bqual.branch].agent_id);
-}
 
 std::optional<Refusal> LiveTransactions::WhyNotHeldBy(const AgentRegistry::Link& link,
                                                       const RegisterAsked& asked) const {
@@ -532,25 +354,10 @@ std::optional<Refusal> LiveTransactions::WhyNotHeldBy(const AgentRegistry::Link&
 
 void LiveTransactions::ResumeWith(AgentRegistry::Link& link) {
   const AgentHello& hello = link.hello;
-  pending_aborts_.SendTo(link, node_);
+  router_.SendPendingAborts(link);
   std::vector<Gid> lost;
   for (auto& [gtrid, live] : all_) {
-    for (const CommitProtocol::Branch& branch : live.core->branches()) {
-      const BranchHolder& holder = live.holders[branch.gid.bqual.branch];
-      const bool preparing = branch.phase == CommitProtocol::BranchPhase::kPreparing;
-      if (branch.app_held) {
-        // Another agent may have been asked and may still be connected.
-        const AgentRegistry::Link* asked = node_.agents().FindAgent(holder.agent_id);
-        const bool open = asked == nullptr || asked->id == link.id;
-        if (preparing && open && link.Serves(branch.gid.bqual.resource)) TellPrepare(live, branch);
-      } else if (holder.agent_id != hello.agent_id) {
-        continue;
-      } else if (holder.incarnation != hello.incarnation) {
-        lost.push_back(branch.gid);
-      } else if (preparing) {
-        TellPrepare(live, branch);
-      }
-    }
+    router_.ResumeWith(link, live, &lost);
   }
   // The session has died with the agent that held it.
   for (const Gid& gid : lost) {
@@ -563,11 +370,7 @@ void LiveTransactions::ResumeWith(AgentRegistry::Link& link) {
 
 void LiveTransactions::AskOthers(const std::string& agent_id) {
   for (auto& [gtrid, live] : all_) {
-    for (const CommitProtocol::Branch& branch : live.core->branches()) {
-      const bool preparing = branch.phase == CommitProtocol::BranchPhase::kPreparing;
-      if (!branch.app_held || !preparing) continue;
-      if (live.holders[branch.gid.bqual.branch].agent_id == agent_id) TellPrepare(live, branch);
-    }
+    router_.AskOthers(agent_id, live);
   }
 }
 
@@ -576,27 +379,13 @@ void LiveTransactions::PrepareTimedOut(const Gtrid& gtrid) {
   if (it == all_.end()) return;
   it->second.prepare_timer.reset();
   coordinator::PrepareTimedOut event;
-  const Transaction& live = it->second;
-  for (const Gid& gid : live.core->Awaited()) {
-    const CommitProtocol::Branch& branch = live.core->branches()[gid.bqual.branch];
-    if (LinkFor(live, branch) == nullptr) event.unreachable.push_back(gid);
-  }
+  event.unreachable = router_.Unreachable(it->second);
   Deliver(gtrid, event);
 }
 
 // ---- Three-phase commits ------------------------------------------------------------------------
 
-std::vector<quorum::VoterPlace> LiveTransactions::VotersOf(const Transaction& live) const {
-  std::vector<quorum::VoterPlace> voters;
-  for (const CommitProtocol::Branch& branch : live.core->branches()) {
-    const AgentRegistry::Link* link =
-        node_.agents().FindAgent(live.holders[branch.gid.bqual.branch].agent_id);
-    voters.push_back({branch.gid.bqual, link == nullptr ? "" : link->hello.voter_address});
-  }
-  return voters;
-}
-
-void LiveTransactions::Perform(Transaction& live, const ProposeBegin&, LinkId) {
+void LiveTransactions::Perform(LiveTransaction& live, const ProposeBegin&, LinkId) {
   QuorumBegin record{
       .gtrid = live.core->gtrid(), .voters = {}, .client_key = live.core->client_key()};
   for (const CommitProtocol::Branch& branch : live.core->branches()) {
@@ -615,7 +404,7 @@ void LiveTransactions::Perform(Transaction& live, const ProposeBegin&, LinkId) {
                   });
 }
 
-void LiveTransactions::Perform(Transaction& live, const ProposeAbort&, LinkId) {
+void LiveTransactions::Perform(LiveTransaction& live, const ProposeAbort&, LinkId) {
   const Gtrid& gtrid = live.core->gtrid();
   node_.Propose(AbortDecision{gtrid}, [this, gtrid] {
     finishing_.RecordIn(gtrid, kRefusedRetry);
@@ -623,19 +412,14 @@ void LiveTransactions::Perform(Transaction& live, const ProposeAbort&, LinkId) {
   });
 }
 
-void LiveTransactions::Perform(Transaction& live, const AskVoter& action, LinkId) {
+void LiveTransactions::Perform(LiveTransaction& live, const AskVoter& action, LinkId) {
   if (action.voter == live.core->branches().size()) return AskGroup(live, action.request);
-  // The agent's journal keeps its votes across restarts. Without a link it is asked again later.
-  const BranchHolder& holder = live.holders[action.voter];
-  if (AgentRegistry::Link* link = node_.agents().FindAgent(holder.agent_id)) {
-    link->gathered.voter_asks.push_back(
-        {live.core->branches()[action.voter].gid, action.request, holder.incarnation});
-  }
+  router_.Ask(live, action);
 }
 
 // The group's promise is logged too: a later leader must find it, and a deposed leader must be
 // unable to give one.
-void LiveTransactions::AskGroup(Transaction& live, const quorum::Request& request) {
+void LiveTransactions::AskGroup(LiveTransaction& live, const quorum::Request& request) {
   if (live.group_asked == request) return;
   live.group_asked = request;
   if (MutantOn(Mutant::kQuorumGroupUnrecorded)) return;  // AskVoters answers.
@@ -673,7 +457,7 @@ void LiveTransactions::AskVoters(const Gtrid& gtrid) {
     if (answer) GroupAnswered(gtrid, *answer);
     if ((it = all_.find(gtrid)) == all_.end()) return;
   }
-  Transaction& live = it->second;
+  LiveTransaction& live = it->second;
   live.ask_again = std::min<Duration>(live.ask_again * 2, kAskAgainMax);
   const Duration pause =
       live.ask_again / 2 + std::chrono::microseconds(node_.limits().draw() % 100'000);
@@ -696,7 +480,7 @@ void LiveTransactions::Resume(const DecisionTable::Begun& begun) {
     finishing_.BeginDecided(voters, /*commit=*/false, /*on_record=*/true, std::nullopt);
     return;
   }
-  Transaction live{.times = {.begun = node_.now() - AgeOfLogTime(node_, begun.begin.at_ms)}};
+  LiveTransaction live{.times = {.begun = node_.now() - AgeOfLogTime(node_, begun.begin.at_ms)}};
   if (begun.begin.IsStage()) {
     live.core = std::make_unique<StageRecovery>(begun.begin);
   } else {
@@ -756,7 +540,7 @@ void LiveTransactions::Destroy(const Refusal& why) {
   }
   all_.clear();
   client_keys_.clear();
-  pending_aborts_.Clear();
+  router_.DropPendingAborts();
 }
 
 }  // namespace assent::coordinator

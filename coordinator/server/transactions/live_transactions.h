@@ -3,7 +3,6 @@
 #pragma once
 
 #include <map>
-#include <memory>
 #include <optional>
 #include <string>
 #include <unordered_map>
@@ -11,44 +10,18 @@
 #include <vector>
 
 #include "coordinator/core/commit_protocol.h"
-#include "coordinator/core/timeline.h"
 #include "coordinator/server/state/node.h"
+#include "coordinator/server/transactions/branch_router.h"
 #include "coordinator/server/transactions/client_shares.h"
-#include "coordinator/server/transactions/commit_waiter.h"
 #include "coordinator/server/transactions/finishing_transactions.h"
+#include "coordinator/server/transactions/live_transaction.h"
 #include "coordinator/server/transactions/one_phase_log.h"
-#include "coordinator/server/transactions/pending_aborts.h"
 
 namespace assent::coordinator {
 
 // Not thread-safe: the driver thread only.
 class LiveTransactions {
  public:
-  // ACTIVE, PREPARING or PROPOSED.
-  struct Transaction {
-    std::unique_ptr<CommitProtocol> core;
-    std::string label;
-    Timeline times{};
-    std::optional<TransactionTrace> trace{};
-    MonotonicTime deadline{};
-    MonotonicTime prepare_deadline{};
-    std::optional<TimerQueue::Id> deadline_timer;
-    std::optional<TimerQueue::Id> prepare_timer;
-    std::vector<CommitWaiter> committers;
-    std::vector<Reply<RollbackAnswer>> rollbackers;
-    std::vector<BranchHolder> holders;  // By number of the branch.
-    bool ahead = false;                 // Created by BeginAhead.
-    ClientShares::Place client{};       // Null if begun under an earlier leader.
-    uint64_t process = 0;               // The client id of ClientConnected; 0 if unknown.
-    bool knows_deadlock = false;        // The client supports AbortCause::kDeadlock.
-    GlobalIsolation isolation{};
-    // ---- Of a three-phase commit or a STAGE record ----
-    std::optional<TimerQueue::Id> ask_timer;
-    Duration ask_again{};
-    std::optional<quorum::Request> group_asked{};  // Proposed, but not yet applied.
-    std::optional<Decision> to_end;                // As Settle::to_end.
-  };
-
   struct Hooks {
     // `end_follows`: the transaction's branches have yet to end, and an END to be applied.
     std::function<void(const Gtrid&, bool end_follows, bool committed)> decided;
@@ -73,7 +46,7 @@ class LiveTransactions {
   }
   // As CommitProtocol::granted; null if the transaction is not live.
   const Ticket* Granted(const Gtrid& gtrid) const;
-  const std::unordered_map<Gtrid, Transaction>& all() const { return all_; }
+  const std::unordered_map<Gtrid, LiveTransaction>& all() const { return all_; }
 
   // ---- Calls of clients ----
   void Begin(BeginCall& call);
@@ -123,28 +96,22 @@ class LiveTransactions {
   void Destroy(const Refusal& why);
 
  private:
-  using Map = std::unordered_map<Gtrid, Transaction>;
+  using Map = std::unordered_map<Gtrid, LiveTransaction>;
 
-  void Perform(Transaction& live, const AcknowledgeRegistration& action, LinkId from);
-  void Perform(Transaction& live, const RefuseRegistration& action, LinkId from);
-  void Perform(Transaction& live, const SendPrepare& action, LinkId from);
-  void Perform(Transaction& live, const ProposeCommit& action, LinkId from);
-  void Perform(Transaction& live, const SendAbort& action, LinkId from);
-  void Perform(Transaction& live, const ProposeBegin& action, LinkId from);
-  void Perform(Transaction& live, const ProposeAbort& action, LinkId from);
-  void Perform(Transaction& live, const AskVoter& action, LinkId from);
-  void Perform(Transaction& live, const Settle& action, LinkId from);
+  void Perform(LiveTransaction& live, const AcknowledgeRegistration& action, LinkId from);
+  void Perform(LiveTransaction& live, const RefuseRegistration& action, LinkId from);
+  void Perform(LiveTransaction& live, const SendPrepare& action, LinkId from);
+  void Perform(LiveTransaction& live, const ProposeCommit& action, LinkId from);
+  void Perform(LiveTransaction& live, const SendAbort& action, LinkId from);
+  void Perform(LiveTransaction& live, const ProposeBegin& action, LinkId from);
+  void Perform(LiveTransaction& live, const ProposeAbort& action, LinkId from);
+  void Perform(LiveTransaction& live, const AskVoter& action, LinkId from);
+  void Perform(LiveTransaction& live, const Settle& action, LinkId from);
 
   BeginAnswer Make(BeginCall& call, bool ahead);
   // Records which branches voted in the last step.
-  void NoteVotes(Transaction& live);
-  std::vector<BegunBranch> RegisterAtBegin(Transaction& live, const BeginCall& call);
-  void NotePreparingAgents(Transaction& live, const std::vector<Ticket>& tickets);
-  void TellPrepare(Transaction& live, const CommitProtocol::Branch& branch);
-  AgentRegistry::Link* LinkOfHolder(const Transaction& live, const Gid& gid);
-  AgentRegistry::Link* LinkFor(const Transaction& live, const CommitProtocol::Branch& branch);
-  std::vector<quorum::VoterPlace> VotersOf(const Transaction& live) const;
-  void AskGroup(Transaction& live, const quorum::Request& request);
+  void NoteVotes(LiveTransaction& live);
+  void AskGroup(LiveTransaction& live, const quorum::Request& request);
   void GroupRefused(const Gtrid& gtrid);
   void AskVoters(const Gtrid& gtrid);
   void PrepareTimedOut(const Gtrid& gtrid);
@@ -157,7 +124,7 @@ class LiveTransactions {
   ClientShares shares_;  // Of all_.
   Map all_;
   std::map<std::string, Gtrid> client_keys_;
-  PendingAborts pending_aborts_;
+  BranchRouter router_{node_};
   Term begins_in_ = 0;  // The term of all transactions except resumed ones.
 };
 

@@ -40,8 +40,8 @@ BranchState StateOf(const PhaseTwo::Branch& branch) {
 }
 
 // Describes the branch's agent as a voter of a three-phase commit.
-std::string VoterOf(const Node& node, const LiveTransactions::Transaction& live,
-                    const quorum::Proposer& proposer, const Bqual& bqual) {
+std::string VoterOf(const Node& node, const LiveTransaction& live, const quorum::Proposer& proposer,
+                    const Bqual& bqual) {
   std::string word = quorum::DescribeLastAnswer(proposer, bqual.branch);
   const std::string& agent = live.holders[bqual.branch].agent_id;
   if (!node.agents().IsLinked(agent)) {
@@ -50,7 +50,7 @@ std::string VoterOf(const Node& node, const LiveTransactions::Transaction& live,
   return word;
 }
 
-std::string DetailOf(const Node& node, const LiveTransactions::Transaction& live,
+std::string DetailOf(const Node& node, const LiveTransaction& live,
                      const CommitProtocol::Branch& branch) {
   if (!branch.failure.message.empty() || !branch.app_held) return branch.failure.message;
   const AppHeld& app_held = *branch.app_held;
@@ -69,7 +69,7 @@ std::string DetailOf(const Node& node, const LiveTransactions::Transaction& live
 
 }  // namespace
 
-ViewState StateOf(const LiveTransactions::Transaction& live) {
+ViewState StateOf(const LiveTransaction& live) {
   switch (live.core->phase()) {
     case CommitProtocol::Phase::kActive:
       return ViewState::kActive;
@@ -90,7 +90,7 @@ ViewState StateOf(const FinishingTransactions::Transaction& finishing) {
   return finishing.core.commits() ? ViewState::kCommitted : ViewState::kAborted;
 }
 
-TransactionView ViewOf(const Node& node, const LiveTransactions::Transaction& live) {
+TransactionView ViewOf(const Node& node, const LiveTransaction& live) {
   TransactionView view{.gtrid = live.core->gtrid(),
                        .state = StateOf(live),
                        .outcome = Outcome::kUnknown,

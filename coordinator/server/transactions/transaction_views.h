@@ -7,10 +7,10 @@
 
 namespace assent::coordinator {
 
-ViewState StateOf(const LiveTransactions::Transaction& live);
+ViewState StateOf(const LiveTransaction& live);
 ViewState StateOf(const FinishingTransactions::Transaction& finishing);
 
-TransactionView ViewOf(const Node& node, const LiveTransactions::Transaction& live);
+TransactionView ViewOf(const Node& node, const LiveTransaction& live);
 // `all` contains the transaction.
 TransactionView ViewOf(const Node& node, const FinishingTransactions& all,
                        const FinishingTransactions::Transaction& finishing);

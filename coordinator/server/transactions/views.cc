@@ -133,7 +133,7 @@ void Views::Show(ListCall& call) const {
   // The pointers live as long as this call.
   struct Found {
     const Gtrid* gtrid = nullptr;
-    const LiveTransactions::Transaction* live = nullptr;
+    const LiveTransaction* live = nullptr;
     const FinishingTransactions::Transaction* finishing = nullptr;
     const std::vector<Heuristic>* strays = nullptr;
   };
