@@ -379,11 +379,10 @@ function showSilence() {
   for (const cell of document.querySelectorAll('td.empty')) cell.textContent = 'Unknown.';
 }
 
-/** What the coordinator says; null if it does not answer. */
-async function ask() {
-  const query = new URLSearchParams({ find: byId('find').value.trim(), gtrid: chosen() });
+/** The coordinator's reply; null if it does not answer. */
+async function ask(path) {
   try {
-    const answer = await fetch(`/console/now?${query}`, { signal: AbortSignal.timeout(patienceMs) });
+    const answer = await fetch(path, { signal: AbortSignal.timeout(patienceMs) });
     return answer.ok ? await answer.json() : null;
   } catch {
     return null;
@@ -400,10 +399,19 @@ const pause = (ms) =>
     };
   });
 
+async function loadHistory() {
+  const asked = performance.now();
+  for (const sample of (await ask('/console/history')) || []) {
+    history.add({ at: asked - sample.age_ms, node: sample.node, series: parse(sample.metrics) });
+  }
+}
+
 async function run() {
+  await loadHistory();
   for (;;) {
     const begun = performance.now();
-    const seen = await ask();
+    const query = new URLSearchParams({ find: byId('find').value.trim(), gtrid: chosen() });
+    const seen = await ask(`/console/now?${query}`);
     try {
       if (seen && seen.health) show(seen);
       else showSilence();

@@ -44,10 +44,10 @@ export class History {
     while (sample.at - this.samples[0].at > spanMs) this.samples.shift();
   }
 
-  /** The newest sample, and the oldest that is at most `ms` older. */
+  /** The newest sample, and the oldest that is at most `ms` older, or else its predecessor. */
   ends(ms, end = this.samples.length - 1) {
     const last = this.samples[end];
-    let first = end;
+    let first = Math.max(end - 1, 0);
     while (first > 0 && last.at - this.samples[first - 1].at <= ms) --first;
     return { first: this.samples[first], last };
   }

@@ -44,7 +44,8 @@ if(ASSENT_GRPC)
   add_library(assent_coordinator_server STATIC ${CMAKE_CURRENT_BINARY_DIR}/console_files.cc
     further_groups.cc further_logs.cc restore_node.cc server.cc
     access/calls.cc access/peer_access.cc
-    api/attend_stream.cc api/backup_stream.cc api/client_stream.cc api/console.cc api/console_survey.cc
+    api/attend_stream.cc api/backup_stream.cc api/client_stream.cc
+    api/console.cc api/console_history.cc api/console_survey.cc
     api/conversation.cc api/direct_client.cc api/entry_point.cc api/grpc_services.cc api/http_calls.cc
     audit/calls.cc audit/records.cc
     backup/calls.cc

@@ -134,7 +134,7 @@ class Matrix(unittest.TestCase):
             self.expect_page(server, "http_listen", "/metrics", MONITOR | NODE)
 
     def test_console(self) -> None:
-        for path in ("/console/now", "/console/console.js"):
+        for path in ("/console/now", "/console/history", "/console/console.js"):
             self.expect_page(self.bed.node, "api_listen", path, MONITOR)
 
     def test_probes_and_descriptions_need_no_role(self) -> None:

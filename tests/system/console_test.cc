@@ -12,6 +12,7 @@
 
 #include "tests/support/browser.h"
 #include "tests/support/paths.h"
+#include "tests/support/scrape.h"
 #include "tests/support/stop_point.h"
 #include "tests/system/group_fixture.h"
 #include "tests/system/timeouts.h"
@@ -155,6 +156,31 @@ TEST_F(ConsoleTest, ShowsAGroupAtWorkToTheKeyboardToo) {
   Keep("transaction");
   ASSERT_TRUE(Page().Press("Escape").ok());
   EXPECT_TRUE(Page().WaitFor("document.getElementById('one').hidden", kHangTimeout));
+  ExpectNoComplaints();
+}
+
+TEST_F(ConsoleTest, ChartsShowCommitsFromBeforeThePageWasOpened) {
+  const AssentdProcess& follower = Others(Leader()).front();
+  const auto await_new_sample = [&] {
+    const auto since = steady_clock::now();
+    return test_support::WaitUntil([&] {
+      const auto waited = (steady_clock::now() - since) / std::chrono::milliseconds(1);
+      const auto reply = test_support::HttpGet(follower.api_endpoint(), "/console/history");
+      if (!reply.ok()) return false;
+      const auto samples = nlohmann::json::parse(reply->body);
+      return !samples.empty() && samples.back().at("age_ms").get<int64_t>() < waited;
+    });
+  };
+  StartLoad();
+  ASSERT_TRUE(await_new_sample());
+  ASSERT_TRUE(await_new_sample());
+  EndLoad();
+  ASSERT_TRUE(OpenAt(follower));
+  EXPECT_TRUE(Page().WaitFor(
+      "[...document.querySelector('#rates polyline')?.points ?? []].some("
+      "(point) => point.y < document.querySelector('#rates .grid').y1.baseVal.value)",
+      kHangTimeout));
+  Keep("history");
   ExpectNoComplaints();
 }
 

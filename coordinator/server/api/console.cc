@@ -5,11 +5,14 @@
 #include <string_view>
 #include <utility>
 
+#include <nlohmann/json.hpp>
+
 #include "assent/v1/admin_service.pb.h"
 #include "assent/v1/transaction_service.pb.h"
 #include "base/health/assess.h"
 #include "base/ids.h"
 #include "coordinator/server/api/console_files.h"
+#include "coordinator/server/api/console_history.h"
 #include "coordinator/server/api/console_survey.h"
 #include "http-api/json.h"
 
@@ -36,6 +39,35 @@ std::string Drawn(const std::string& text) {
     }
   }
   return drawn;
+}
+
+std::optional<v1::GetMetricsReply> DrawnMetrics(const AskedNode& leader) {
+  v1::GetMetricsReply metrics;
+  if (!leader.Ask("AdminService.GetMetrics", v1::GetMetricsRequest(), &metrics).ok()) {
+    return std::nullopt;
+  }
+  metrics.set_text(Drawn(metrics.text()));
+  return metrics;
+}
+
+std::optional<ConsoleHistory::Sample> SampleLeader(ConsoleSurvey& survey) {
+  AskedNode leader;
+  const health::GroupState group = survey.AskGroup(0, &leader);
+  const auto metrics = DrawnMetrics(leader);
+  if (!group.status || !metrics) return std::nullopt;
+  return ConsoleHistory::Sample{.node = group.status->node(), .metrics = metrics->text()};
+}
+
+// Has ages in place of times, because the browser's clock may differ.
+std::string HistoryJson(const ConsoleHistory& history) {
+  nlohmann::json samples = nlohmann::json::array();
+  for (const ConsoleHistory::Sample& sample : history.Samples()) {
+    const auto age = std::chrono::steady_clock::now() - sample.at;
+    samples.push_back({{"age_ms", age / std::chrono::milliseconds(1)},
+                       {"node", sample.node},
+                       {"metrics", sample.metrics}});
+  }
+  return samples.dump();
 }
 
 // Builds one JSON object.
@@ -146,11 +178,7 @@ std::string ConsoleJson(ConsoleSurvey& survey, const http_api::Query& query) {
                  .ok()) {
     answer.Add("members", members);
   }
-  v1::GetMetricsReply metrics;
-  if (seen.leaders.front().Ask("AdminService.GetMetrics", v1::GetMetricsRequest(), &metrics).ok()) {
-    metrics.set_text(Drawn(metrics.text()));
-    answer.Add("metrics", metrics);
-  }
+  if (const auto metrics = DrawnMetrics(seen.leaders.front())) answer.Add("metrics", *metrics);
   AddTransactions(seen.leaders, query, &answer);
   return std::move(answer).Text();
 }
@@ -161,6 +189,7 @@ std::vector<http_api::Page> ConsolePages(std::shared_ptr<http_api::ClosableChann
                                          DialNode dial) {
   // Shared, because page handlers are copyable.
   auto survey = std::make_shared<ConsoleSurvey>(std::move(own), std::move(dial));
+  auto history = std::make_shared<ConsoleHistory>([survey] { return SampleLeader(*survey); });
   const std::string script = "text/javascript; charset=utf-8";
   return {
       File("/", "text/html; charset=utf-8", kIndexHtml),
@@ -170,6 +199,11 @@ std::vector<http_api::Page> ConsolePages(std::shared_ptr<http_api::ClosableChann
       File("/console/figures.js", script, kFiguresJs),
       File("/console/tables.js", script, kTablesJs),
       File("/console/icon.svg", "image/svg+xml", kIconSvg),
+      {.path = "/console/history",
+       .answer =
+           [history](const http_api::Query&) {
+             return http::Reply{.content_type = "application/json", .body = HistoryJson(*history)};
+           }},
       {.path = "/console/now",
        .answer =
            [survey](const http_api::Query& query) {

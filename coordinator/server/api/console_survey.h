@@ -38,9 +38,10 @@ class ConsoleSurvey {
   AskedNode own() const { return {.channel = own_, .in_process = true}; }
   // `status` is this node's. Groups and nodes are asked in parallel.
   Seen Take(const v1::GetStatusReply& status) EXCLUDES(mutex_);
+  // Sets `leader` if the group's leader answers.
+  health::GroupState AskGroup(uint32_t group, AskedNode* leader) EXCLUDES(mutex_);
 
  private:
-  health::GroupState AskGroup(uint32_t group, AskedNode* leader) EXCLUDES(mutex_);
   health::NodeState AskNode(const std::string& address) EXCLUDES(mutex_);
   std::shared_ptr<http_api::ClosableChannel> ChannelTo(const std::string& address) EXCLUDES(mutex_);
 

@@ -1,0 +1,47 @@
+// The last two minutes of the leader's metrics, so that the console's charts start filled.
+#pragma once
+
+#include <chrono>
+#include <deque>
+#include <functional>
+#include <optional>
+#include <string>
+#include <thread>
+
+#include "base/mutex.h"
+
+namespace assent::coordinator {
+
+// Thread-safe. Takes a sample every five seconds on its own thread.
+class ConsoleHistory {
+ public:
+  struct Sample {
+    std::string node;     // The leader's id.
+    std::string metrics;  // In Prometheus' text format.
+    std::chrono::steady_clock::time_point at = std::chrono::steady_clock::now();
+  };
+  // Returns nullopt if no leader answers.
+  using Source = std::function<std::optional<Sample>()>;
+
+  explicit ConsoleHistory(Source source);
+  ~ConsoleHistory();
+  ConsoleHistory(const ConsoleHistory&) = delete;
+  ConsoleHistory& operator=(const ConsoleHistory&) = delete;
+
+  // Oldest first.
+  std::deque<Sample> Samples() const EXCLUDES(mutex_);
+
+ private:
+  void Run() EXCLUDES(mutex_);
+  // False if the destructor has been called.
+  bool AwaitNextSample() EXCLUDES(mutex_);
+
+  const Source source_;
+  mutable Mutex mutex_;
+  CondVar stop_requested_;
+  bool stopping_ GUARDED_BY(mutex_) = false;
+  std::deque<Sample> samples_ GUARDED_BY(mutex_);
+  std::thread thread_;  // Last, because it uses the other members.
+};
+
+}  // namespace assent::coordinator
