@@ -75,8 +75,10 @@ std::string HeadingOf(const NodeChecks& node) {
 Json NodesObject(const std::vector<NodeChecks>& nodes) {
   Json all = Json::array();
   for (const NodeChecks& node : nodes) {
-    all.push_back(
-        {{"node", node.node}, {"address", node.address}, {"checks", ChecksObject(node.checks)}});
+    all.push_back({{"node", node.node},
+                   {"address", node.address},
+                   {"version", node.version},
+                   {"checks", ChecksObject(node.checks)}});
   }
   return all;
 }

@@ -1,4 +1,6 @@
 #include <algorithm>
+#include <map>
+#include <set>
 #include <vector>
 
 #include "base/visible.h"
@@ -131,6 +133,26 @@ std::string LeaseText(const v1::LogStatus& log) {
   return ", lease for " + std::to_string(log.lease_left_ms()) + " ms";
 }
 
+// Empty if all coordinators that answered and all connected agents have the same version.
+std::string MixedVersionsText(const Survey& survey) {
+  std::map<std::string, std::set<std::string>> programs;  // By version.
+  programs[survey.status.version()].insert("node " + survey.status.node());
+  for (const NodeChecks& node : survey.nodes) {
+    if (!node.node.empty()) programs[node.version].insert("node " + node.node);
+  }
+  for (const v1::AgentStatus& agent : survey.status.agents()) {
+    programs[agent.version()].insert("agent " + agent.agent_id());
+  }
+  if (programs.size() == 1) return "";
+  std::string text;
+  for (const auto& [version, names] : programs) {
+    std::string list;
+    for (const std::string& name : names) list += (list.empty() ? "" : ", ") + Visible(name);
+    text += (text.empty() ? "" : "; ") + OrDash(version) + " on " + list;
+  }
+  return "\nmixed versions: " + text + "\n";
+}
+
 }  // namespace
 
 std::string StatusText(const Survey& survey) {
@@ -174,6 +196,7 @@ std::string StatusText(const Survey& survey) {
   } else if (survey.by_leader) {
     text += "\nno agent is connected\n";
   }
+  text += MixedVersionsText(survey);
   text += GroupsText(survey.groups);
   return survey.report.findings.empty() ? text : text + "\n" + FindingsText(survey.report);
 }

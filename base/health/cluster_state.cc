@@ -29,6 +29,7 @@ void AddGroup(const v1::GetStatusReply& group, v1::GetStatusReply* sum) {
 NodeState NodeStateOf(const v1::GetStatusReply& status, const std::string& address) {
   return {.node = status.node(),
           .address = address,
+          .version = status.version(),
           .checks = {status.checks().begin(), status.checks().end()},
           .log = status.log()};
 }

@@ -21,6 +21,7 @@ struct GroupState {
 struct NodeState {
   std::string node;  // Its id; empty: it did not answer.
   std::string address;
+  std::string version{};
   std::vector<v1::Check> checks{};
   v1::LogStatus log{};
   bool stalled = false;  // Its process runs, but has not reported its state recently.

@@ -18,6 +18,7 @@
 #include "assent/v1/transaction_service.grpc.pb.h"
 #include "base/rpc/status.h"
 #include "ctl/ctl.h"
+#include "ctl/render.h"
 #include "tests/ctl/hang_timeout.h"
 #include "tests/support/paths.h"
 #include "tests/support/process.h"
@@ -274,6 +275,26 @@ TEST_F(CtlTest, StatusTellsWhatIsUnderWay) {
   ExpectGolden("status.txt", text.out);
   CtlRan json = Ctl({"status", "--json"});
   ExpectGolden("status.json", json.out);
+}
+
+TEST_F(CtlTest, StatusShowsMixedVersionsWithoutFailing) {
+  admin_.status.set_version("0.4.0");
+  const CtlRan ran = Ctl({"status"});
+  EXPECT_EQ(ran.exit_code, kExitOk) << ran.err;
+  EXPECT_THAT(ran.out, HasSubstr("mixed versions: 0.1.0 on agent agent-1; 0.4.0 on node node-1\n"));
+}
+
+TEST(StatusTextTest, MixedVersionsIncludeTheOtherCoordinators) {
+  std::vector<Nodes::Told> replies(4);
+  for (size_t i = 0; i < 3; ++i) {
+    replies[i].reply.set_node(std::to_string(i + 1));
+    replies[i].reply.set_version(i == 1 ? "0.1.0" : "0.4.0");
+  }
+  replies[3].status = Unavailable("no answer");
+  const Survey survey{.endpoint = "a:1", .status = replies[0].reply, .nodes = CheckNodes(replies)};
+  EXPECT_THAT(StatusText(survey),
+              HasSubstr("mixed versions: 0.1.0 on node 2; 0.4.0 on node 1, node 3\n"));
+  EXPECT_EQ(nlohmann::json::parse(StatusJson(survey))["nodes"][1]["version"], "0.1.0");
 }
 
 TEST_F(CtlTest, StatusWithHeuristicsAsksForAnOperator) {
