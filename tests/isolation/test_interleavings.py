@@ -1,5 +1,6 @@
 """Scripted histories, in which the checker must find an anomaly only if there is a seeded bug."""
 import re
+import time
 import unittest
 from functools import partial
 from typing import Any, Callable, Optional, Set
@@ -88,7 +89,7 @@ class Script:
 
         self.overtake(PG, await_renewals)
 
-    def snapshot_during_commit(self) -> None:
+    def snapshot_during_commit(self, delay: float = 0) -> None:
         """An acknowledged transaction is applied in MariaDB, and held up in PostgreSQL."""
         cluster, keys = self.cluster, (Key(PG, 0), Key(MARIADB, 0))
         stopped = cluster.directory / "stopped"
@@ -112,6 +113,7 @@ class Script:
         assert writer.error is None, writer.error
         wait_until("only MariaDB has committed",
                    lambda: stopped.exists() and not stores()[MARIADB].server.prepared())
+        time.sleep(delay)
         wait_until("a snapshot opens, or names the transaction in its way",
                    lambda: (error := snapshot()) is None or writer.tx.gtrid in str(error))
         stopped.unlink()
@@ -179,3 +181,8 @@ class Interleavings(unittest.TestCase):
 
     def test_slow_barrier_skips_drain(self) -> None:
         self.expect_caught("barrier_skips_drain", Script.snapshot_during_commit, "stale snapshot")
+
+    def test_slow_barrier_skips_drain_of_a_slow_branch(self) -> None:
+        # After 400 ms (kSlowBranch), a pending branch stops a reader before the barrier begins.
+        play = partial(Script.snapshot_during_commit, delay=1)
+        self.expect_caught("barrier_skips_drain", play, "stale snapshot")

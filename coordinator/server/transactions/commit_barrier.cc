@@ -133,6 +133,7 @@ bool CommitBarrier::IsQuiet() const {
 }
 
 std::string CommitBarrier::FindObstacle(const Resources& resources, MonotonicTime since) const {
+  if (MutantOn(Mutant::kBarrierSkipsDrain)) return "";
   const auto unserved = [&](const Gid& gid) {
     return node_.agents().AgentsOf(gid.bqual.resource) == 0;
   };
