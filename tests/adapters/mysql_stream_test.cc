@@ -75,6 +75,20 @@ class MysqlStream : public MysqlTest {
 INSTANTIATE_TEST_SUITE_P(Servers, MysqlStream, ::testing::Values(ServersUnderTest().front()),
                          NameOf);
 
+// On a plain connection to MySQL, the first CALL would repeat the row count of the UPDATE.
+TEST_P(MysqlStream, CallCountsOnlyItsOwnRows) {
+  const std::string procedure = table_ + "_increment";
+  ASSERT_TRUE(server()
+                  .Execute("CREATE PROCEDURE " + procedure + "(wanted INT) IF wanted THEN " +
+                           Increment() + "; END IF")
+                  .ok());
+  ASSERT_EQ(MustExecute(*session_, Increment()).rows_affected, 1u);
+  CollectingSink sink;
+  EXPECT_EQ(Streamed("CALL " + procedure + "(0)", sink).rows_affected, 0u);
+  EXPECT_EQ(Streamed("CALL " + procedure + "(1)", sink).rows_affected, 1u);
+  ExpectCommits("2");
+}
+
 TEST_P(MysqlStream, ValuesAreThoseOfExecute) {
   ASSERT_TRUE(server()
                   .Execute("CREATE TABLE v" + table_ +

@@ -223,14 +223,18 @@ Topic Routines() {
   return Observing(
       "fee({?i|'05'})",
       {.name = "routines",
-       .changes = {{{"DROP FUNCTION fee",
-                     "CREATE FUNCTION fee(n {INT|CHAR(9)}) RETURNS {INT|DECIMAL(9, 2)|CHAR(20)} "
-                     "{|DETERMINISTIC} RETURN {n|n * 2.5}"}},
-                   {{"DROP PROCEDURE pay",
-                     "CREATE PROCEDURE pay(n INT, {OUT|INOUT} total {INT|DECIMAL(9, 2)|CHAR(9)}) "
-                     "BEGIN {|INSERT INTO seen (v) VALUES (n);} {|SELECT * FROM shape ORDER BY id, "
-                     "v;} {|SELECT n; SELECT v FROM word WHERE id = 0;} {||IF n = 1 THEN SIGNAL "
-                     "SQLSTATE '45000'; END IF;} SET total = n * 1.5; END"}}},
+       .changes =
+           {{{"DROP FUNCTION fee",
+              "CREATE FUNCTION fee(n {INT|CHAR(9)}) RETURNS {INT|DECIMAL(9, 2)|CHAR(20)} "
+              "{|DETERMINISTIC} RETURN {n|n * 2.5}"}},
+            {{"DROP PROCEDURE pay",
+              "CREATE PROCEDURE pay(n INT, {OUT|INOUT} total {INT|DECIMAL(9, 2)|CHAR(9)}) "
+              // Without DO, MySQL repeats the row count of the session's previous
+              // statement. MysqlStream.CallCountsOnlyItsOwnRows covers that case.
+              "BEGIN DO 0; {|INSERT INTO seen (v) VALUES (n);} {|SELECT * FROM shape ORDER BY id, "
+              "v;} {|SELECT n; SELECT v FROM word WHERE id = 0;} {||IF n = 1 THEN SIGNAL "
+              "SQLSTATE '45000'; END IF;} "
+              "SET total = n * 1.5; END"}}},
        .queries = {"CALL pay(?k, {?o|?k})", "{CALL pay({2|?k}, @v)|SELECT @v}"},
        .session_changes = {"CALL configure()", "USE tenant_b"}});
 }
