@@ -87,12 +87,17 @@ std::variant<std::optional<std::string>, SqlError> Succession::WhyNot(Connection
     if (count > kNamedMax) branches += " and " + std::to_string(count - kNamedMax) + " more";
     return Lacking(before, here, missing, branches);
   }
-  MutexLock lock(mutex_);
-  if (uuid_ != before) return std::nullopt;  // Another session has accepted a server meanwhile.
-  if (!before.empty()) predecessors_.push_back(before);
-  uuid_ = here;
-  executed_ = std::move(executed);
-  return std::nullopt;
+  {
+    MutexLock lock(mutex_);
+    if (uuid_ == before) {
+      if (!before.empty()) predecessors_.push_back(before);
+      uuid_ = here;
+      executed_ = std::move(executed);
+      return std::nullopt;
+    }
+  }
+  // Another session has accepted a server meanwhile, which may be a different one.
+  return WhyNot(connection);
 }
 
 bool Succession::IsServer(const std::string& uuid) const {
