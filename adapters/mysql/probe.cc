@@ -321,7 +321,7 @@ Result<ProbeReport> RunProbe(Connection& connection, IdentityReader& identity,
         {.name = "tls_ca_file",
          .value = "unset",
          .remedy = encrypted ? "set it: the server's certificate is not verified"
-                             : "set it: passwords and data cross the network unencrypted"});
+                             : "set it: passwords and data may cross the network unencrypted"});
   }
   return report;
 }

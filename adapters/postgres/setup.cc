@@ -20,7 +20,7 @@ Status CheckTablePrivileges(Connection& connection, const ConnectOptions& option
   const auto answer = connection.Run(
       "WITH t AS (SELECT c.oid, relnamespace, nspname FROM pg_class c"
       " JOIN pg_namespace n ON n.oid = relnamespace WHERE relkind IN ('r', 'p')"
-      " AND nspname !~ '^(pg_|information_schema$|assent_(guard|messages)$)')"
+      " AND nspname !~ '^(pg_|information_schema$|assent_(guard|history|messages)$)')"
       " SELECT DISTINCT nspname FROM t"
       " WHERE NOT EXISTS (SELECT FROM t WHERE has_schema_privilege(relnamespace, 'USAGE')"
       " AND has_table_privilege(oid, 'INSERT, UPDATE, DELETE')) ORDER BY 1");

@@ -113,6 +113,10 @@ TEST_P(Outbox, TheAgentsGrantsSufficeAndDoNotCountAsTablePrivileges) {
   for (const Part part : {Part::kOutbox, Part::kInbox}) {
     for (const std::string& sql : AgentGrants(server_->kind(), part, user.user)) app_->Run(sql);
   }
+  if (postgres()) {  // Nor does the agent's table of history marks count.
+    app_->Run("CREATE SCHEMA assent_history AUTHORIZATION " + user.user +
+              " CREATE TABLE marks (id int)");
+  }
   resource_ = Resource(user);
   const adapters::ProbeReport report = Must(resource_->Examine()).report;
   EXPECT_TRUE(report.has_outbox);
