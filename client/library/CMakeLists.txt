@@ -33,6 +33,17 @@ set(protos common status_details transaction_service branch_service batch_servic
 set(generated common.pb status_details.pb transaction_service.pb transaction_service.grpc.pb
     branch_service.pb branch_service.grpc.pb batch_service.pb batch_service.grpc.pb direct.pb direct.grpc.pb
     admin_service.pb admin_service.grpc.pb inspection.pb operator_act.pb outbox.pb)
+# Few builds include this target, so a missing import must fail at configure time.
+foreach(proto IN LISTS protos)
+  file(STRINGS ${PROJECT_SOURCE_DIR}/proto/assent/v1/${proto}.proto imports REGEX "^import .*assent/v1/")
+  string(REGEX MATCHALL "[a-z0-9_]+\\.proto" imports "${imports}")
+  list(TRANSFORM imports REPLACE "\\.proto$" "")
+  foreach(import IN LISTS imports)
+    if(NOT import IN_LIST protos OR NOT "${import}.pb" IN_LIST generated)
+      message(FATAL_ERROR "${proto}.proto imports ${import}.proto: add it to `protos` and `generated` above")
+    endif()
+  endforeach()
+endforeach()
 list(TRANSFORM protos REPLACE "(.+)" "${PROJECT_SOURCE_DIR}/proto/assent/v1/\\1.proto")
 list(TRANSFORM generated REPLACE "(.+)" "${CMAKE_CURRENT_BINARY_DIR}/assent/v1/\\1.cc")
 add_custom_command(OUTPUT ${generated} DEPENDS ${protos} VERBATIM
