@@ -6,7 +6,7 @@
 #include <future>
 #include <limits>
 
-#include "adapters/mysql/routines.h"
+#include "adapters/mysql/branch/routines.h"
 #include "tests/adapters/mysql_fixture.h"
 #include "tests/adapters/mysql_relay.h"
 

@@ -1,10 +1,10 @@
-#include "adapters/mysql/arithmetic.h"
+#include "adapters/mysql/sql/arithmetic.h"
 
 #include <gtest/gtest.h>
 
 #include <string>
 
-#include "adapters/mysql/lexer.h"
+#include "adapters/mysql/sql/lexer.h"
 
 namespace assent::adapters::mysql {
 namespace {

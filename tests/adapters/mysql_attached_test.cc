@@ -6,8 +6,8 @@
 #include <variant>
 #include <vector>
 
-#include "adapters/mysql/detached.h"
-#include "adapters/mysql/identity.h"
+#include "adapters/mysql/finish/detached.h"
+#include "adapters/mysql/replication/identity.h"
 #include "tests/adapters/mysql_fixture.h"
 
 namespace assent::adapters {

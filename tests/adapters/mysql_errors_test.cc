@@ -1,4 +1,4 @@
-#include "adapters/mysql/errors.h"
+#include "adapters/mysql/connection/errors.h"
 
 #include <gtest/gtest.h>
 

@@ -3,7 +3,7 @@
 #include <tuple>
 
 #include "adapters/common/witness.h"
-#include "adapters/mysql/identity.h"
+#include "adapters/mysql/replication/identity.h"
 
 namespace assent::adapters::mysql {
 namespace {

@@ -2,9 +2,9 @@
 #include <gtest/gtest.h>
 
 #include "adapters/common/current_server.h"
-#include "adapters/mysql/detached.h"
-#include "adapters/mysql/primary.h"
-#include "adapters/mysql/server_facts.h"
+#include "adapters/mysql/connection/server_facts.h"
+#include "adapters/mysql/finish/detached.h"
+#include "adapters/mysql/replication/primary.h"
 
 namespace assent::adapters::mysql {
 namespace {

@@ -1,4 +1,4 @@
-#include "adapters/mysql/gtid.h"
+#include "adapters/mysql/replication/gtid.h"
 
 #include <gtest/gtest.h>
 

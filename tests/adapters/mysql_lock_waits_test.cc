@@ -4,7 +4,7 @@
 
 #include <future>
 
-#include "adapters/mysql/metadata_waits.h"
+#include "adapters/mysql/locks/metadata_waits.h"
 #include "tests/adapters/mysql_app_session.h"
 #include "tests/adapters/mysql_fixture.h"
 #include "tests/support/doc_page.h"

@@ -3,7 +3,7 @@
 
 #include <atomic>
 
-#include "adapters/mysql/primary.h"
+#include "adapters/mysql/replication/primary.h"
 #include "tests/adapters/mysql_fixture.h"
 #include "tests/adapters/mysql_relay.h"
 

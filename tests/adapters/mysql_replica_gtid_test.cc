@@ -1,7 +1,7 @@
 // A replica's GTIDs beside its primary's.
 #include <gtest/gtest.h>
 
-#include "adapters/mysql/gtid.h"
+#include "adapters/mysql/replication/gtid.h"
 
 namespace assent::adapters::mysql {
 namespace {

@@ -4,9 +4,9 @@
 
 #include <deque>
 
-#include "adapters/mysql/connection.h"
-#include "adapters/mysql/prepared_quota.h"
-#include "adapters/mysql/statement.h"
+#include "adapters/mysql/branch/prepared_quota.h"
+#include "adapters/mysql/connection/connection.h"
+#include "adapters/mysql/connection/statement.h"
 #include "tests/adapters/collecting_sink.h"
 #include "tests/adapters/mysql_fixture.h"
 #include "tests/adapters/mysql_relay.h"

@@ -1,6 +1,6 @@
 #include <gtest/gtest.h>
 
-#include "adapters/mysql/screening.h"
+#include "adapters/mysql/sql/screening.h"
 
 namespace assent::adapters::mysql {
 namespace {

@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "adapters/mysql/typed_sql.h"
+#include "adapters/mysql/sql/typed_sql.h"
 
 namespace assent::adapters::mysql {
 namespace {

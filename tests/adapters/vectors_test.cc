@@ -4,8 +4,8 @@
 #include <algorithm>
 #include <set>
 
-#include "adapters/mysql/errors.h"
-#include "adapters/mysql/screening.h"
+#include "adapters/mysql/connection/errors.h"
+#include "adapters/mysql/sql/screening.h"
 #include "adapters/postgres/classify.h"
 #include "adapters/postgres/statement.h"
 #include "base/types/database_errors.h"

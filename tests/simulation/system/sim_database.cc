@@ -156,7 +156,7 @@ void SimDatabase::End(const Gid& gid, bool commit) {
   checker_.Of(gid).OnEnded(gid, commit);
 }
 
-// As adapters/mysql/finish.cc does: it trusts applications, and remembers its own rollbacks.
+// As adapters/mysql/finish/finish.cc does: it trusts applications, and remembers its own rollbacks.
 agent::FinishAnswered SimDatabase::JudgeAbsence(const Gid& gid, bool commit, JournalState word,
                                                 const Via& via) const {
   const auto ended_by = [&](uint64_t who) {
