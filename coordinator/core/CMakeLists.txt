@@ -1,7 +1,14 @@
 # coordinator/core: the protocol, pure. No thread, clock, socket, file.
 add_library(assent_coordinator_core STATIC
-  absence.cc answer_fold.cc collation.cc time_text.cc typed_column.cc attendance.cc commit_protocol.cc deadlocks.cc decision_table.cc ended_transactions.cc exact_number.cc inquiry.cc join_table.cc key_home.cc lock_queues.cc named_locks.cc operator_acts.cc phase_two.cc advice.cc resolution.cc resource_catalog.cc proven_state.cc restore.cc
-  history_watch.cc resource_history.cc succession.cc torn_list.cc
-  key_archive.cc one_phase.cc one_phase_outcomes.cc stage_recovery.cc three_phase.cc trace_context.cc two_phase.cc types.cc)
+  decision_table.cc ended_transactions.cc key_home.cc named_locks.cc operator_acts.cc
+  resource_catalog.cc resource_history.cc key_archive.cc one_phase_outcomes.cc types.cc
+  commit/absence.cc commit/commit_protocol.cc commit/inquiry.cc commit/phase_two.cc
+  commit/one_phase.cc commit/stage_recovery.cc commit/three_phase.cc commit/two_phase.cc
+  history/history_watch.cc history/succession.cc history/torn_list.cc
+  locks/deadlocks.cc locks/lock_queues.cc
+  queries/answer_fold.cc queries/collation.cc queries/time_text.cc queries/typed_column.cc
+  queries/exact_number.cc
+  recovery/advice.cc recovery/resolution.cc recovery/proven_state.cc recovery/restore.cc
+  transactions/attendance.cc transactions/join_table.cc transactions/trace_context.cc)
 add_library(assent::coordinator_core ALIAS assent_coordinator_core)
 target_link_libraries(assent_coordinator_core PUBLIC assent::base assent::quorum PRIVATE assent_sha256 assent::warnings)

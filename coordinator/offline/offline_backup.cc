@@ -8,7 +8,7 @@
 #include "base/backup/backup_time.h"
 #include "base/config/options.h"
 #include "base/crc32c.h"
-#include "coordinator/core/restore.h"
+#include "coordinator/core/recovery/restore.h"
 #include "coordinator/server/records/record_codec.h"
 #include "txlog/storage/files.h"
 #include "txlog/storage/posix_disk.h"

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "base/backup/backup_file.h"
-#include "coordinator/core/restore.h"
+#include "coordinator/core/recovery/restore.h"
 
 namespace assent::coordinator {
 namespace {

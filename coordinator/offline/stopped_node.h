@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "base/status.h"
-#include "coordinator/core/proven_state.h"
+#include "coordinator/core/recovery/proven_state.h"
 #include "txlog/decision_log.h"
 
 namespace assent::coordinator {

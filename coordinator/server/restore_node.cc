@@ -8,7 +8,7 @@
 #include "base/access/guard.h"
 #include "base/backup/backup_time.h"
 #include "base/random.h"
-#include "coordinator/core/restore.h"
+#include "coordinator/core/recovery/restore.h"
 #include "coordinator/server/config/first_members.h"
 #include "coordinator/server/further_logs.h"
 #include "coordinator/server/records/record_codec.h"

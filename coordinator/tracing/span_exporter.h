@@ -13,7 +13,7 @@
 #include "base/metrics/counter.h"
 #include "base/mutex.h"
 #include "base/status.h"
-#include "coordinator/core/transaction_view.h"
+#include "coordinator/core/transactions/transaction_view.h"
 #include "coordinator/tracing/collector.h"
 #include "coordinator/tracing/otlp.h"
 

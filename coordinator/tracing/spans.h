@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "base/clock.h"
-#include "coordinator/core/trace_context.h"
-#include "coordinator/core/transaction_view.h"
+#include "coordinator/core/transactions/trace_context.h"
+#include "coordinator/core/transactions/transaction_view.h"
 
 namespace assent::coordinator {
 

@@ -1,5 +1,5 @@
 // Runs tests/testdata/absence/*.txt against the core that judges absent branches.
-#include "coordinator/core/absence.h"
+#include "coordinator/core/commit/absence.h"
 
 #include <gtest/gtest.h>
 

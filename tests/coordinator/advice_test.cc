@@ -1,12 +1,12 @@
 // The advice for each way in which evidence can be present or absent, and what resolve then allows.
-#include "coordinator/core/advice.h"
+#include "coordinator/core/recovery/advice.h"
 
 #include <gmock/gmock.h>
 
 #include <functional>
 
 #include "base/mutant.h"
-#include "coordinator/core/resolution.h"
+#include "coordinator/core/recovery/resolution.h"
 
 namespace assent::coordinator {
 namespace {

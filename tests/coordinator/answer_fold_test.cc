@@ -1,12 +1,12 @@
 // Many databases' answers to one question become one.
-#include "coordinator/core/answer_fold.h"
+#include "coordinator/core/queries/answer_fold.h"
 
 #include <gmock/gmock.h>
 
 #include <random>
 #include <utility>
 
-#include "coordinator/core/exact_number.h"
+#include "coordinator/core/queries/exact_number.h"
 
 namespace assent::coordinator {
 namespace {

@@ -1,4 +1,4 @@
-#include "coordinator/core/attendance.h"
+#include "coordinator/core/transactions/attendance.h"
 
 #include <gmock/gmock.h>
 

@@ -1,4 +1,4 @@
-#include "coordinator/core/deadlocks.h"
+#include "coordinator/core/locks/deadlocks.h"
 
 #include <gmock/gmock.h>
 

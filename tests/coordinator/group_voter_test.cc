@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "base/mutant.h"
+#include "coordinator/core/commit/three_phase.h"
 #include "coordinator/core/decision_table.h"
-#include "coordinator/core/three_phase.h"
 #include "quorum/voter.h"
 
 namespace assent::coordinator {

@@ -1,12 +1,12 @@
 // The rows of docs/internals/protocols.md section 4.3, as a table.
-#include "coordinator/core/inquiry.h"
+#include "coordinator/core/commit/inquiry.h"
 
 #include <gtest/gtest.h>
 
 #include <utility>
 
 #include "base/mutant.h"
-#include "coordinator/core/restore.h"
+#include "coordinator/core/recovery/restore.h"
 
 namespace assent::coordinator {
 namespace {

@@ -1,6 +1,6 @@
 // Who gets a named lock next, and when a lease ends. The log is a list here, which is applied when
 // a test says so.
-#include "coordinator/core/lock_queues.h"
+#include "coordinator/core/locks/lock_queues.h"
 
 #include <gtest/gtest.h>
 

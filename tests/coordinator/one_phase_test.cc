@@ -1,8 +1,8 @@
-#include "coordinator/core/one_phase.h"
+#include "coordinator/core/commit/one_phase.h"
 
 #include <gtest/gtest.h>
 
-#include "coordinator/core/inquiry.h"
+#include "coordinator/core/commit/inquiry.h"
 
 namespace assent::coordinator::one_phase_test {
 namespace {

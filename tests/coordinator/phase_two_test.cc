@@ -1,5 +1,5 @@
 // Runs tests/testdata/phase_two/*.txt against the core that finishes committed transactions.
-#include "coordinator/core/phase_two.h"
+#include "coordinator/core/commit/phase_two.h"
 
 #include <gtest/gtest.h>
 

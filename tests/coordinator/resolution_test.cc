@@ -1,5 +1,5 @@
 // What a person may have rolled back: each row is a transaction of one or two branches.
-#include "coordinator/core/resolution.h"
+#include "coordinator/core/recovery/resolution.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

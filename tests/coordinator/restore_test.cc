@@ -1,5 +1,5 @@
 // What a group that is restored from a backup knows of the time before.
-#include "coordinator/core/restore.h"
+#include "coordinator/core/recovery/restore.h"
 
 #include <gtest/gtest.h>
 

@@ -2,7 +2,7 @@
 #include <gmock/gmock.h>
 
 #include "base/mutant.h"
-#include "coordinator/core/restore.h"
+#include "coordinator/core/recovery/restore.h"
 #include "tests/coordinator/driver_fixture.h"
 
 namespace assent::coordinator {

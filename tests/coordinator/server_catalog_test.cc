@@ -1,7 +1,7 @@
 // The resource catalog, drains and the record set outlast restarts and leaders.
 #include <gmock/gmock.h>
 
-#include "coordinator/core/restore.h"
+#include "coordinator/core/recovery/restore.h"
 #include "tests/coordinator/driver_fixture.h"
 
 namespace assent::coordinator {

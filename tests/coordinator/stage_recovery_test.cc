@@ -1,4 +1,4 @@
-#include "coordinator/core/stage_recovery.h"
+#include "coordinator/core/commit/stage_recovery.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "coordinator/core/succession.h"
+#include "coordinator/core/history/succession.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "coordinator/core/trace_context.h"
+#include "coordinator/core/transactions/trace_context.h"
 
 #include <gtest/gtest.h>
 

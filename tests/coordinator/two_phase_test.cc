@@ -1,6 +1,6 @@
 // Runs tests/testdata/two_phase/*.txt and three_phase/*.txt against the cores from Begin to the
 // decision.
-#include "coordinator/core/two_phase.h"
+#include "coordinator/core/commit/two_phase.h"
 
 #include <gtest/gtest.h>
 
@@ -8,7 +8,7 @@
 #include <optional>
 
 #include "base/mutant.h"
-#include "coordinator/core/three_phase.h"
+#include "coordinator/core/commit/three_phase.h"
 #include "tests/support/transcript.h"
 
 namespace assent::coordinator {

@@ -3,7 +3,7 @@
 
 #include <limits>
 
-#include "coordinator/core/answer_fold.h"
+#include "coordinator/core/queries/answer_fold.h"
 
 namespace assent::coordinator {
 namespace {

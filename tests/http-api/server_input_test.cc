@@ -6,7 +6,7 @@
 
 #include "base/http/compression.h"
 #include "base/rpc/list_limits.h"
-#include "coordinator/core/commit_protocol.h"
+#include "coordinator/core/commit/commit_protocol.h"
 #include "coordinator/server/transactions/calls.h"
 #include "participant-agent/server/api/admission.h"
 #include "tests/http-api/server_fixture.h"

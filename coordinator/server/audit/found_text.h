@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "coordinator/core/transaction_view.h"
+#include "coordinator/core/transactions/transaction_view.h"
 #include "txlog/decision_log.h"
 
 namespace assent::coordinator {

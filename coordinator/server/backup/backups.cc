@@ -4,7 +4,7 @@
 
 #include "base/log/log.h"
 #include "base/mutant.h"
-#include "coordinator/core/restore.h"
+#include "coordinator/core/recovery/restore.h"
 
 namespace assent::coordinator {
 

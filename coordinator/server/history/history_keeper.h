@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "coordinator/core/history_watch.h"
+#include "coordinator/core/history/history_watch.h"
 #include "coordinator/server/state/node.h"
 #include "coordinator/server/transactions/finishing_transactions.h"
 #include "coordinator/server/transactions/live_transactions.h"

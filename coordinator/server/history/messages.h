@@ -4,7 +4,7 @@
 #include <optional>
 #include <string>
 
-#include "coordinator/core/torn_list.h"
+#include "coordinator/core/history/torn_list.h"
 #include "coordinator/server/state/replies.h"
 
 namespace assent::coordinator {

@@ -9,7 +9,7 @@
 #include <utility>
 #include <vector>
 
-#include "coordinator/core/join_table.h"
+#include "coordinator/core/transactions/join_table.h"
 #include "coordinator/server/state/node.h"
 #include "coordinator/server/transactions/attending_clients.h"
 #include "coordinator/server/transactions/live_transactions.h"

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "coordinator/core/join_table.h"
+#include "coordinator/core/transactions/join_table.h"
 #include "coordinator/server/state/replies.h"
 #include "coordinator/server/transactions/messages.h"
 

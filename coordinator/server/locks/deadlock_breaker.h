@@ -1,5 +1,5 @@
 // Collects wait-for edges from agents and rolls back one transaction of each deadlock
-// (coordinator/core/deadlocks.h). Group 0 does this for all groups.
+// (coordinator/core/locks/deadlocks.h). Group 0 does this for all groups.
 #pragma once
 
 #include <chrono>
@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "coordinator/core/deadlocks.h"
+#include "coordinator/core/locks/deadlocks.h"
 #include "coordinator/server/locks/locks.h"
 #include "coordinator/server/locks/transaction_ages.h"
 #include "coordinator/server/state/node.h"

@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "coordinator/core/lock_queues.h"
+#include "coordinator/core/locks/lock_queues.h"
 #include "coordinator/server/locks/watched_owners.h"
 #include "coordinator/server/state/node.h"
 #include "coordinator/server/transactions/live_transactions.h"

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "base/clock.h"
-#include "coordinator/core/answer_fold.h"
+#include "coordinator/core/queries/answer_fold.h"
 #include "coordinator/server/state/replies.h"
 
 namespace assent::coordinator {

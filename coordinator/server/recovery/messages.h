@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "coordinator/core/resolution.h"
+#include "coordinator/core/recovery/resolution.h"
 #include "coordinator/server/state/replies.h"
 #include "coordinator/server/transactions/messages.h"
 

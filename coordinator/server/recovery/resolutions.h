@@ -1,5 +1,5 @@
-// Resolves transactions manually, within the rules of core/resolution.h, and prevents operators
-// from forgetting a transaction whose branches still hold locks.
+// Resolves transactions manually, within the rules of core/recovery/resolution.h, and prevents
+// operators from forgetting a transaction whose branches still hold locks.
 #pragma once
 
 #include <chrono>

@@ -12,8 +12,8 @@
 #include <vector>
 
 #include "base/clock.h"
-#include "coordinator/core/standing.h"
-#include "coordinator/core/timeline.h"
+#include "coordinator/core/history/standing.h"
+#include "coordinator/core/transactions/timeline.h"
 #include "coordinator/server/state/limits.h"
 #include "coordinator/server/state/link_events.h"
 

@@ -17,9 +17,9 @@
 #include "base/metrics/gauges_by_label.h"
 #include "base/metrics/histogram.h"
 #include "base/status.h"
-#include "coordinator/core/commit_protocol.h"
+#include "coordinator/core/commit/commit_protocol.h"
+#include "coordinator/core/commit/phase_two.h"
 #include "coordinator/core/decision_table.h"
-#include "coordinator/core/phase_two.h"
 #include "coordinator/server/state/phase_metrics.h"
 
 namespace assent::coordinator {

@@ -11,8 +11,8 @@
 #include <vector>
 
 #include "base/clock.h"
+#include "coordinator/core/commit/inquiry.h"
 #include "coordinator/core/decision_table.h"
-#include "coordinator/core/inquiry.h"
 #include "coordinator/server/state/abort_memory.h"
 #include "coordinator/server/state/agent_registry.h"
 #include "coordinator/server/state/codec.h"

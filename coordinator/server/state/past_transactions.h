@@ -7,9 +7,9 @@
 #include <vector>
 
 #include "base/clock.h"
-#include "coordinator/core/timeline.h"
+#include "coordinator/core/transactions/timeline.h"
 
-#include "coordinator/core/transaction_view.h"
+#include "coordinator/core/transactions/transaction_view.h"
 
 namespace assent::coordinator {
 

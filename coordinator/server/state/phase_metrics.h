@@ -1,5 +1,5 @@
-// Durations of transaction phases (core/timeline.h). Prepare and apply are per resource, so that
-// operators can find a slow database.
+// Durations of transaction phases (core/transactions/timeline.h). Prepare and apply are per
+// resource, so that operators can find a slow database.
 #pragma once
 
 #include "base/metrics/by_label.h"

@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "coordinator/core/absence.h"
+#include "coordinator/core/commit/absence.h"
 #include "coordinator/server/state/node.h"
 #include "coordinator/server/transactions/finishing_transactions.h"
 #include "coordinator/server/transactions/recorded_transactions.h"

@@ -6,7 +6,7 @@
 #include <functional>
 #include <unordered_map>
 
-#include "coordinator/core/attendance.h"
+#include "coordinator/core/transactions/attendance.h"
 #include "coordinator/server/state/node.h"
 #include "coordinator/server/transactions/live_transactions.h"
 

@@ -6,7 +6,7 @@
 
 #include "base/failpoint.h"
 #include "base/log/log.h"
-#include "coordinator/core/commit_protocol.h"
+#include "coordinator/core/commit/commit_protocol.h"
 #include "coordinator/core/scoped_key.h"
 #include "coordinator/server/transactions/log_time.h"
 #include "coordinator/server/transactions/transaction_views.h"

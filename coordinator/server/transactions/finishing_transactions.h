@@ -10,8 +10,8 @@
 #include <unordered_map>
 #include <vector>
 
-#include "coordinator/core/phase_two.h"
-#include "coordinator/core/timeline.h"
+#include "coordinator/core/commit/phase_two.h"
+#include "coordinator/core/transactions/timeline.h"
 #include "coordinator/server/state/node.h"
 #include "coordinator/server/transactions/commit_waiter.h"
 #include "coordinator/server/transactions/end_batch.h"

@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "coordinator/core/commit_protocol.h"
-#include "coordinator/core/timeline.h"
+#include "coordinator/core/commit/commit_protocol.h"
+#include "coordinator/core/transactions/timeline.h"
 #include "coordinator/server/state/node.h"
 #include "coordinator/server/transactions/client_shares.h"
 #include "coordinator/server/transactions/commit_waiter.h"

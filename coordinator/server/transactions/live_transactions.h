@@ -9,7 +9,7 @@
 #include <utility>
 #include <vector>
 
-#include "coordinator/core/commit_protocol.h"
+#include "coordinator/core/commit/commit_protocol.h"
 #include "coordinator/server/state/node.h"
 #include "coordinator/server/transactions/branch_router.h"
 #include "coordinator/server/transactions/client_shares.h"

@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "coordinator/core/commit_protocol.h"
-#include "coordinator/core/transaction_view.h"
+#include "coordinator/core/commit/commit_protocol.h"
+#include "coordinator/core/transactions/transaction_view.h"
 #include "coordinator/server/state/link_events.h"
 #include "coordinator/server/state/past_transactions.h"
 #include "coordinator/server/state/replies.h"

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "coordinator/core/advice.h"
+#include "coordinator/core/recovery/advice.h"
 #include "coordinator/server/state/node.h"
 #include "coordinator/server/transactions/finishing_transactions.h"
 #include "coordinator/server/transactions/live_transactions.h"

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "coordinator/core/commit/three_phase.h"
 #include "coordinator/core/scoped_key.h"
-#include "coordinator/core/three_phase.h"
 #include "quorum/progress.h"
 
 namespace assent::coordinator {

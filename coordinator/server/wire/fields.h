@@ -6,7 +6,7 @@
 
 #include "assent/v1/admin_service.pb.h"
 #include "base/clock.h"
-#include "coordinator/core/commit_protocol.h"
+#include "coordinator/core/commit/commit_protocol.h"
 #include "coordinator/server/state/replies.h"
 
 namespace assent::coordinator {

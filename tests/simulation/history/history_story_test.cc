@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "coordinator/core/torn_list.h"
+#include "coordinator/core/history/torn_list.h"
 #include "tests/simulation/history/model_leader.h"
 #include "tests/simulation/mutant_id.h"
 

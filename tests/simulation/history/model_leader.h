@@ -6,7 +6,7 @@
 #include <memory>
 #include <set>
 
-#include "coordinator/core/history_watch.h"
+#include "coordinator/core/history/history_watch.h"
 #include "tests/simulation/history/model_server.h"
 #include "tests/simulation/system/timeline.h"
 

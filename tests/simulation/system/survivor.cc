@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "coordinator/core/proven_state.h"
+#include "coordinator/core/recovery/proven_state.h"
 #include "txlog/replicated/members.h"
 
 namespace assent::simulation {

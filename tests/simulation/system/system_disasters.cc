@@ -2,7 +2,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "coordinator/core/restore.h"
+#include "coordinator/core/recovery/restore.h"
 #include "tests/simulation/system/system_story.h"
 
 namespace assent::simulation {
