@@ -5,11 +5,21 @@ add_custom_command(OUTPUT install_script.cc VERBATIM
   COMMAND ${CMAKE_COMMAND} -D OUTPUT=${CMAKE_CURRENT_BINARY_DIR}/install_script.cc
           -D HEADER=ctl/cluster/layout.h -D NAMESPACE=assent::ctl::cluster
           -P ${PROJECT_SOURCE_DIR}/cmake/EmbedFiles.cmake ${CMAKE_CURRENT_SOURCE_DIR}/cluster/install.sh)
-add_library(assent_ctl STATIC ask_command.cc audit_command.cc backup_command.cc backup_point_command.cc backup_writer.cc certs_command.cc child.cc child_guard.cc command.cc csv.cc descendants.cc connection.cc ctl.cc
-  cluster/command.cc cluster/inventory.cc cluster/layout.cc ${CMAKE_CURRENT_BINARY_DIR}/install_script.cc
+add_library(assent_ctl STATIC
+  command.cc connection.cc ctl.cc nodes.cc
+  admin/audit_command.cc admin/certs_command.cc admin/groups.cc admin/member_command.cc
+  admin/maintenance_command.cc admin/policy_command.cc admin/resource_command.cc
+  backup/backup_command.cc backup/backup_point_command.cc backup/backup_writer.cc
+  cluster/command.cc cluster/inventory.cc cluster/layout.cc
   dev/cluster.cc dev/command.cc dev/databases.cc dev/directory.cc dev/supervisor.cc
-  doctor_command.cc groups.cc hand_sql.cc health_report.cc in_doubt_command.cc lock_command.cc member_command.cc node_checks.cc nodes.cc transaction_command.cc maintenance_command.cc render_certs.cc render_in_doubt.cc
-  outbox_command.cc policy_command.cc render_json.cc render_outbox.cc render_text.cc render_timing.cc resolve_command.cc resource_command.cc table.cc torn_command.cc)
+  health/doctor_command.cc health/health_report.cc health/node_checks.cc
+  lock/child.cc lock/child_guard.cc lock/descendants.cc lock/lock_command.cc
+  output/csv.cc output/hand_sql.cc output/render_certs.cc output/render_in_doubt.cc
+  output/render_json.cc output/render_outbox.cc output/render_text.cc output/render_timing.cc
+  output/table.cc
+  transactions/ask_command.cc transactions/in_doubt_command.cc transactions/transaction_command.cc
+  transactions/outbox_command.cc transactions/resolve_command.cc transactions/torn_command.cc
+  ${CMAKE_CURRENT_BINARY_DIR}/install_script.cc)
 add_library(assent::ctl ALIAS assent_ctl)
 target_link_libraries(assent_ctl
   PUBLIC assent::base assent::health assent::options assent::proto

@@ -4,7 +4,7 @@
 
 #include "base/ids.h"
 #include "base/visible.h"
-#include "ctl/json_text.h"
+#include "ctl/output/json_text.h"
 
 namespace assent::ctl {
 

@@ -17,7 +17,7 @@
 #include "base/visible.h"
 #include "ctl/certs/store.h"
 #include "ctl/cluster/layout.h"
-#include "ctl/json_text.h"
+#include "ctl/output/json_text.h"
 
 namespace assent::ctl::cluster {
 namespace {

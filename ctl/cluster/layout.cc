@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "base/concat.h"
-#include "ctl/json_text.h"
+#include "ctl/output/json_text.h"
 
 namespace assent::ctl::cluster {
 namespace {

@@ -9,7 +9,7 @@
 #include "base/net/address.h"
 #include "base/read_file.h"
 #include "base/visible.h"
-#include "ctl/outbox_command.h"
+#include "ctl/transactions/outbox_command.h"
 
 namespace assent::ctl::dev {
 namespace {

@@ -9,7 +9,7 @@
 #include "base/net/address.h"
 #include "base/visible.h"
 #include "ctl/dev/cluster.h"
-#include "ctl/doctor_command.h"
+#include "ctl/health/doctor_command.h"
 
 namespace assent::ctl::dev {
 namespace {

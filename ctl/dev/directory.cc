@@ -15,7 +15,7 @@
 #include "base/random.h"
 #include "base/read_file.h"
 #include "base/visible.h"
-#include "ctl/json_text.h"
+#include "ctl/output/json_text.h"
 
 namespace assent::ctl::dev {
 namespace {

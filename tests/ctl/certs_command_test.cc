@@ -9,7 +9,7 @@
 
 #include "ctl/certs/store.h"
 #include "ctl/ctl.h"
-#include "ctl/render_certs.h"
+#include "ctl/output/render_certs.h"
 #include "tests/support/temp_dir.h"
 
 namespace assent::ctl {

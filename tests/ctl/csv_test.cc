@@ -1,5 +1,5 @@
 // Text in CSV is neither a formula nor a terminal command.
-#include "ctl/csv.h"
+#include "ctl/output/csv.h"
 
 #include <gtest/gtest.h>
 

@@ -18,7 +18,7 @@
 #include "assent/v1/transaction_service.grpc.pb.h"
 #include "base/rpc/status.h"
 #include "ctl/ctl.h"
-#include "ctl/render.h"
+#include "ctl/output/render.h"
 #include "tests/ctl/hang_timeout.h"
 #include "tests/support/paths.h"
 #include "tests/support/process.h"

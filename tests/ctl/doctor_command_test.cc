@@ -1,5 +1,5 @@
 // `assentctl doctor` as people and programs see it.
-#include "ctl/doctor_command.h"
+#include "ctl/health/doctor_command.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -7,7 +7,7 @@
 #include <nlohmann/json.hpp>
 
 #include "base/health/assess.h"
-#include "ctl/health_report.h"
+#include "ctl/health/health_report.h"
 
 namespace assent::ctl {
 namespace {

@@ -5,8 +5,8 @@
 #include <functional>
 
 #include "base/health/assess.h"
-#include "ctl/doctor_command.h"
-#include "ctl/render.h"
+#include "ctl/health/doctor_command.h"
+#include "ctl/output/render.h"
 #include "tests/support/paths.h"
 #include "tests/support/process.h"
 #include "tests/support/temp_dir.h"

@@ -1,6 +1,6 @@
 // `assentctl in-doubt` and `orphans` against a fake coordinator. What they print is
 // compared with tests/testdata/ctl/in_doubt.txt; with ASSENT_REWRITE=1 that is written anew.
-#include "ctl/in_doubt_command.h"
+#include "ctl/transactions/in_doubt_command.h"
 
 #include <gmock/gmock.h>
 #include <grpcpp/grpcpp.h>

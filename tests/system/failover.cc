@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "ctl/connection.h"
-#include "ctl/render.h"
+#include "ctl/output/render.h"
 #include "tests/support/leader.h"
 #include "tests/support/process.h"
 #include "tests/system/timeouts.h"
