@@ -98,7 +98,7 @@ endfunction()
 
 # assent_chaos_test(NAME <name> SOURCES ... LIBS ... [PROGRAMS ...] [COST seconds]): the same tests twice, <name>
 # with the label chaos, and <name>_tls with chaos_tls and mutual TLS at every port: they ask
-# tests/support/doors_under_test.h.
+# tests/support/cluster/doors_under_test.h.
 function(assent_chaos_test)
   cmake_parse_arguments(T "" "NAME;COST" "SOURCES;LIBS;PROGRAMS" ${ARGN})
   assent_test(NAME ${T_NAME} LABEL chaos COST ${T_COST}

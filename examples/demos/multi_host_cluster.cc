@@ -4,9 +4,9 @@
 #include <map>
 #include <utility>
 
-#include "tests/support/certificates.h"
-#include "tests/support/connect.h"
-#include "tests/support/process.h"
+#include "tests/support/cluster/connect.h"
+#include "tests/support/network/certificates.h"
+#include "tests/support/process/process.h"
 
 namespace assent::test_support {
 namespace {

@@ -8,12 +8,12 @@
 #include <vector>
 
 #include "base/status.h"
-#include "tests/support/assent_processes.h"
-#include "tests/support/bank.h"
-#include "tests/support/mariadb_server.h"
-#include "tests/support/node_network.h"
-#include "tests/support/postgres_server.h"
-#include "tests/support/temp_dir.h"
+#include "tests/support/bank/bank.h"
+#include "tests/support/cluster/assent_processes.h"
+#include "tests/support/databases/mariadb_server.h"
+#include "tests/support/databases/postgres_server.h"
+#include "tests/support/network/node_network.h"
+#include "tests/support/process/temp_dir.h"
 
 namespace assent::test_support {
 

@@ -14,9 +14,9 @@
 #include <thread>
 
 #include "examples/demos/multi_host_cluster.h"
-#include "tests/support/bank.h"
-#include "tests/support/stop_point.h"
-#include "tests/support/temp_dir.h"
+#include "tests/support/bank/bank.h"
+#include "tests/support/process/stop_point.h"
+#include "tests/support/process/temp_dir.h"
 #include "tests/support/wait.h"
 
 namespace assent::test_support {

@@ -16,10 +16,10 @@
 #include <vector>
 
 #include "base/config/options.h"
-#include "tests/support/bank.h"
-#include "tests/support/deployment.h"
-#include "tests/support/leader.h"
-#include "tests/support/prometheus_server.h"
+#include "tests/support/bank/bank.h"
+#include "tests/support/cluster/deployment.h"
+#include "tests/support/cluster/leader.h"
+#include "tests/support/monitoring/prometheus_server.h"
 #include "tests/support/wait.h"
 
 namespace assent::test_support {

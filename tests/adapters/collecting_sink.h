@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "adapters/resource_manager.h"
-#include "tests/support/memory_in_use.h"
+#include "tests/support/process/memory_in_use.h"
 
 namespace assent::adapters {
 

@@ -4,8 +4,8 @@
 #include <algorithm>
 
 #include "tests/adapters/mysql_fixture.h"
-#include "tests/support/doc_page.h"
-#include "tests/support/mariadb_server.h"
+#include "tests/support/databases/mariadb_server.h"
+#include "tests/support/inputs/doc_page.h"
 
 namespace assent::adapters {
 namespace {

@@ -1,5 +1,6 @@
 // Servers and helpers that the tests of the MySQL adapter share. They run on MariaDB and on MySQL
-// (tests/support/servers_under_test.h); where the two answer differently, the test says how.
+// (tests/support/databases/servers_under_test.h); where the two answer differently, the test says
+// how.
 #pragma once
 
 #include <gtest/gtest.h>
@@ -16,7 +17,7 @@
 #include "adapters/common/kinds.h"
 #include "adapters/common/xid.h"
 #include "adapters/resource_manager.h"
-#include "tests/support/servers_under_test.h"
+#include "tests/support/databases/servers_under_test.h"
 #include "tests/support/wait.h"
 
 namespace assent::adapters {

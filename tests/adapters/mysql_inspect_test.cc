@@ -4,7 +4,7 @@
 #include <thread>
 
 #include "tests/adapters/mysql_fixture.h"
-#include "tests/support/process.h"
+#include "tests/support/process/process.h"
 #include "tests/support/wait.h"
 
 namespace assent::adapters {

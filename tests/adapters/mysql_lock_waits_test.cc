@@ -7,7 +7,7 @@
 #include "adapters/mysql/locks/metadata_waits.h"
 #include "tests/adapters/mysql_app_session.h"
 #include "tests/adapters/mysql_fixture.h"
-#include "tests/support/doc_page.h"
+#include "tests/support/inputs/doc_page.h"
 
 namespace assent::adapters {
 namespace {

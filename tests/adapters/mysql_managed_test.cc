@@ -5,7 +5,7 @@
 
 #include "tests/adapters/mysql_app_session.h"
 #include "tests/adapters/mysql_fixture.h"
-#include "tests/support/amazon_imitation.h"
+#include "tests/support/databases/amazon_imitation.h"
 
 namespace assent::adapters {
 namespace {

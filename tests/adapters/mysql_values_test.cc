@@ -5,7 +5,7 @@
 
 #include "tests/adapters/collecting_sink.h"
 #include "tests/adapters/mysql_fixture.h"
-#include "tests/support/memory_in_use.h"
+#include "tests/support/process/memory_in_use.h"
 
 namespace assent::adapters {
 namespace {

@@ -12,7 +12,7 @@
 #include "adapters/resource_manager.h"
 #include "base/mutant.h"
 #include "tests/adapters/print_answers.h"
-#include "tests/support/postgres_server.h"
+#include "tests/support/databases/postgres_server.h"
 
 namespace assent::adapters {
 

@@ -4,7 +4,7 @@
 #include "adapters/common/kinds.h"
 #include "adapters/common/replica.h"
 #include "tests/adapters/postgres_fixture.h"
-#include "tests/support/amazon_imitation.h"
+#include "tests/support/databases/amazon_imitation.h"
 
 namespace assent::adapters {
 namespace {

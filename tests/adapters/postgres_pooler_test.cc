@@ -1,7 +1,7 @@
 // Behind PgBouncer: sessions that are lent whole serve, those lent by the transaction are refused.
 #include "tests/adapters/postgres_fixture.h"
 #include "tests/support/paths.h"
-#include "tests/support/temp_dir.h"
+#include "tests/support/process/temp_dir.h"
 
 namespace assent::adapters {
 namespace {

@@ -4,7 +4,7 @@
 #include <thread>
 
 #include "tests/adapters/postgres_fixture.h"
-#include "tests/support/temp_dir.h"
+#include "tests/support/process/temp_dir.h"
 
 namespace assent::adapters {
 namespace {

@@ -6,7 +6,7 @@
 #include <thread>
 
 #include "tests/adapters/postgres_fixture.h"
-#include "tests/support/memory_in_use.h"
+#include "tests/support/process/memory_in_use.h"
 
 namespace assent::adapters {
 namespace {

@@ -9,7 +9,7 @@
 #include "adapters/postgres/classify.h"
 #include "adapters/postgres/statement.h"
 #include "base/types/database_errors.h"
-#include "tests/support/client_vectors.h"
+#include "tests/support/inputs/client_vectors.h"
 
 namespace assent::adapters {
 namespace {

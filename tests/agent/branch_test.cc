@@ -8,7 +8,7 @@
 #include "link/absence_words.h"
 #include "participant-agent/core/claims.h"
 #include "participant-agent/core/ending.h"
-#include "tests/support/transcript.h"
+#include "tests/support/inputs/transcript.h"
 
 namespace assent::agent {
 namespace {

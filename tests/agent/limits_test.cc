@@ -7,7 +7,7 @@
 #include <fstream>
 
 #include "tests/agent/agent_fixture.h"
-#include "tests/support/process.h"
+#include "tests/support/process/process.h"
 #include "tests/support/wait.h"
 
 namespace assent::agent {

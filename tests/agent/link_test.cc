@@ -20,7 +20,7 @@
 #include "base/mutex.h"
 #include "base/rpc/keep_awake.h"
 #include "link/wire.h"
-#include "tests/support/slow_way.h"
+#include "tests/support/network/slow_way.h"
 #include "tests/support/wait.h"
 
 namespace assent::agent {

@@ -7,8 +7,8 @@
 
 #include "participant-agent/server/database/measured_manager.h"
 #include "tests/agent/agent_fixture.h"
-#include "tests/support/process.h"
-#include "tests/support/scrape.h"
+#include "tests/support/monitoring/scrape.h"
+#include "tests/support/process/process.h"
 #include "tests/support/wait.h"
 
 namespace assent::agent {

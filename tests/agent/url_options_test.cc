@@ -9,7 +9,7 @@
 #include <utility>
 
 #include "participant-agent/server/config/options.h"
-#include "tests/support/doc_page.h"
+#include "tests/support/inputs/doc_page.h"
 
 namespace assent::agent {
 namespace {

@@ -5,7 +5,7 @@
 
 #include "base/status.h"
 #include "tests/bench/figures.h"
-#include "tests/support/deployment.h"
+#include "tests/support/cluster/deployment.h"
 
 namespace assent::bench {
 

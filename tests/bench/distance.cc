@@ -26,8 +26,8 @@
 
 #include "tests/bench/median.h"
 #include "tests/bench/relay.h"
-#include "tests/support/process.h"
-#include "tests/support/temp_dir.h"
+#include "tests/support/process/process.h"
+#include "tests/support/process/temp_dir.h"
 
 namespace assent::bench {
 namespace {

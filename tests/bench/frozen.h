@@ -6,7 +6,7 @@
 #include <csignal>
 #include <vector>
 
-#include "tests/support/process.h"
+#include "tests/support/process/process.h"
 
 namespace assent::bench {
 

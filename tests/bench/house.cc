@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "tests/support/mysql_server.h"
+#include "tests/support/databases/mysql_server.h"
 
 namespace assent::bench {
 namespace {

@@ -11,8 +11,8 @@
 #include "base/status.h"
 #include "client/assent.h"
 #include "tests/bench/bare_log.h"
-#include "tests/support/deployment.h"
-#include "tests/support/temp_dir.h"
+#include "tests/support/cluster/deployment.h"
+#include "tests/support/process/temp_dir.h"
 
 namespace assent::bench {
 

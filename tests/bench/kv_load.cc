@@ -6,7 +6,7 @@
 #include <optional>
 
 #include "etcd/rpc.grpc.pb.h"
-#include "tests/support/process.h"
+#include "tests/support/process/process.h"
 
 namespace assent::bench {
 namespace {

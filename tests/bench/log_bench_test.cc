@@ -7,9 +7,9 @@
 
 #include "tests/bench/disk_load.h"
 #include "tests/bench/log_group.h"
-#include "tests/support/etcd_servers.h"
+#include "tests/support/cluster/etcd_servers.h"
 #include "tests/support/paths.h"
-#include "tests/support/temp_dir.h"
+#include "tests/support/process/temp_dir.h"
 #include "tests/support/wait.h"
 
 namespace assent::bench {

@@ -9,7 +9,7 @@
 
 #include "log_bench.grpc.pb.h"
 #include "tests/bench/kv_load.h"
-#include "tests/support/temp_dir.h"
+#include "tests/support/process/temp_dir.h"
 
 namespace assent::bench {
 namespace {

@@ -8,7 +8,7 @@
 
 #include "base/status.h"
 #include "tests/bench/load.h"
-#include "tests/support/process.h"
+#include "tests/support/process/process.h"
 
 namespace assent::bench {
 

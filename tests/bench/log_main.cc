@@ -22,7 +22,7 @@
 #include "tests/bench/log_node.h"
 #include "tests/bench/log_report.h"
 #include "tests/bench/log_soak.h"
-#include "tests/support/temp_dir.h"
+#include "tests/support/process/temp_dir.h"
 
 namespace assent::bench {
 namespace {

@@ -7,7 +7,7 @@
 
 #include "tests/bench/log_group.h"
 #include "tests/bench/soak_judge.h"
-#include "tests/support/temp_dir.h"
+#include "tests/support/process/temp_dir.h"
 
 namespace assent::bench {
 namespace {

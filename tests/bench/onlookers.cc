@@ -5,7 +5,7 @@
 #include <utility>
 #include <vector>
 
-#include "tests/support/scrape.h"
+#include "tests/support/monitoring/scrape.h"
 
 namespace assent::bench {
 

@@ -16,8 +16,8 @@
 #include "tests/bench/in_parallel.h"
 #include "tests/bench/median.h"
 #include "tests/bench/sessions.h"
-#include "tests/support/process.h"
-#include "tests/support/scrape.h"
+#include "tests/support/monitoring/scrape.h"
+#include "tests/support/process/process.h"
 
 namespace assent::bench {
 namespace {

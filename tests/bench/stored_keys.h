@@ -1,7 +1,7 @@
 // Gives a coordinator the idempotency keys of a busy hour, without waiting for that hour.
 #pragma once
 
-#include "tests/support/assent_processes.h"
+#include "tests/support/cluster/assent_processes.h"
 
 namespace assent::bench {
 

@@ -18,10 +18,10 @@
 #include "tests/bench/bare_log.h"
 #include "tests/bench/stored_keys.h"
 #include "tests/bench/wire_agent.h"
-#include "tests/support/assent_processes.h"
-#include "tests/support/memory_in_use.h"
-#include "tests/support/process.h"
-#include "tests/support/temp_dir.h"
+#include "tests/support/cluster/assent_processes.h"
+#include "tests/support/process/memory_in_use.h"
+#include "tests/support/process/process.h"
+#include "tests/support/process/temp_dir.h"
 
 namespace assent::bench {
 namespace {

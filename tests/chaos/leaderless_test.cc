@@ -8,9 +8,9 @@
 
 #include "base/ids.h"
 #include "client/assent.h"
-#include "tests/support/connect.h"
-#include "tests/support/deployment.h"
-#include "tests/support/stop_point.h"
+#include "tests/support/cluster/connect.h"
+#include "tests/support/cluster/deployment.h"
+#include "tests/support/process/stop_point.h"
 #include "tests/support/wait.h"
 
 namespace assent::chaos {

@@ -7,10 +7,10 @@
 
 #include "assent/v1/admin_service.grpc.pb.h"
 #include "base/rpc/credentials.h"
-#include "tests/support/connect.h"
-#include "tests/support/process.h"
-#include "tests/support/scrape.h"
-#include "tests/support/stop_point.h"
+#include "tests/support/cluster/connect.h"
+#include "tests/support/monitoring/scrape.h"
+#include "tests/support/process/process.h"
+#include "tests/support/process/stop_point.h"
 #include "tests/support/wait.h"
 
 namespace assent::chaos {

@@ -12,8 +12,8 @@
 
 #include "base/check.h"
 #include "tests/chaos/steps.h"
-#include "tests/support/engine_under_test.h"
-#include "tests/support/servers_under_test.h"
+#include "tests/support/cluster/engine_under_test.h"
+#include "tests/support/databases/servers_under_test.h"
 
 namespace assent::chaos {
 namespace {

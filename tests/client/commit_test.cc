@@ -8,7 +8,7 @@
 
 #include "base/rpc/dial.h"
 #include "tests/client/fixture.h"
-#include "tests/support/slow_way.h"
+#include "tests/support/network/slow_way.h"
 
 namespace assent::client {
 namespace {

@@ -3,7 +3,7 @@
 
 #include "client/internal/values/error_messages.h"
 #include "client/session_guard.h"
-#include "tests/support/client_vectors.h"
+#include "tests/support/inputs/client_vectors.h"
 
 namespace assent::client {
 namespace {

@@ -1,6 +1,6 @@
 // The results that all clients give for a reply to Commit and an error at the finish.
 #include "tests/client/fixture.h"
-#include "tests/support/client_vectors.h"
+#include "tests/support/inputs/client_vectors.h"
 
 namespace assent::client {
 namespace {

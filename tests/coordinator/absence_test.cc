@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-#include "tests/support/transcript.h"
+#include "tests/support/inputs/transcript.h"
 
 namespace assent::coordinator {
 namespace {

@@ -6,7 +6,7 @@
 #include <optional>
 
 #include "base/mutant.h"
-#include "tests/support/transcript.h"
+#include "tests/support/inputs/transcript.h"
 
 namespace assent::coordinator {
 namespace {

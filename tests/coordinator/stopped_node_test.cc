@@ -11,7 +11,7 @@
 #include "coordinator/offline/report.h"
 #include "coordinator/server/records/record_codec.h"
 #include "coordinator/server/restore_node.h"
-#include "tests/support/temp_dir.h"
+#include "tests/support/process/temp_dir.h"
 #include "txlog/replicated/replicated_log.h"
 #include "txlog/storage/commit_mark.h"
 #include "txlog/storage/files.h"

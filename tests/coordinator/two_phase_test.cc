@@ -9,7 +9,7 @@
 
 #include "base/mutant.h"
 #include "coordinator/core/commit/three_phase.h"
-#include "tests/support/transcript.h"
+#include "tests/support/inputs/transcript.h"
 
 namespace assent::coordinator {
 namespace {

@@ -22,7 +22,7 @@
 #include "base/rpc/status.h"
 #include "ctl/ctl.h"
 #include "tests/ctl/hang_timeout.h"
-#include "tests/support/temp_dir.h"
+#include "tests/support/process/temp_dir.h"
 
 namespace assent::ctl {
 namespace {

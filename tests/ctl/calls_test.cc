@@ -18,7 +18,7 @@
 #include "assent/v1/transaction_service.grpc.pb.h"
 #include "ctl/ctl.h"
 #include "tests/support/paths.h"
-#include "tests/support/temp_dir.h"
+#include "tests/support/process/temp_dir.h"
 
 namespace assent::ctl {
 namespace {

@@ -10,7 +10,7 @@
 #include "ctl/certs/store.h"
 #include "ctl/ctl.h"
 #include "ctl/output/render_certs.h"
-#include "tests/support/temp_dir.h"
+#include "tests/support/process/temp_dir.h"
 
 namespace assent::ctl {
 namespace {

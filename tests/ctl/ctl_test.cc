@@ -20,9 +20,9 @@
 #include "ctl/ctl.h"
 #include "ctl/output/render.h"
 #include "tests/ctl/hang_timeout.h"
+#include "tests/support/network/slow_way.h"
 #include "tests/support/paths.h"
-#include "tests/support/process.h"
-#include "tests/support/slow_way.h"
+#include "tests/support/process/process.h"
 
 namespace assent::ctl {
 namespace {

@@ -6,10 +6,10 @@
 
 #include "client/assent.h"
 #include "tests/ctl/dev_process.h"
-#include "tests/support/doc_page.h"
-#include "tests/support/mariadb_server.h"
-#include "tests/support/postgres_server.h"
-#include "tests/support/stop_point.h"
+#include "tests/support/databases/mariadb_server.h"
+#include "tests/support/databases/postgres_server.h"
+#include "tests/support/inputs/doc_page.h"
+#include "tests/support/process/stop_point.h"
 
 namespace assent::test_support {
 namespace {

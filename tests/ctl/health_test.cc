@@ -8,8 +8,8 @@
 #include "ctl/health/doctor_command.h"
 #include "ctl/output/render.h"
 #include "tests/support/paths.h"
-#include "tests/support/process.h"
-#include "tests/support/temp_dir.h"
+#include "tests/support/process/process.h"
+#include "tests/support/process/temp_dir.h"
 
 namespace assent::health {
 namespace {

@@ -8,7 +8,7 @@
 #include <string>
 
 #include "assent/v1/lock_service.grpc.pb.h"
-#include "tests/support/assent_processes.h"
+#include "tests/support/cluster/assent_processes.h"
 
 namespace assent::test_support {
 

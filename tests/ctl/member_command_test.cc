@@ -16,7 +16,7 @@
 #include "base/rpc/status.h"
 #include "ctl/ctl.h"
 #include "tests/ctl/hang_timeout.h"
-#include "tests/support/process.h"
+#include "tests/support/process/process.h"
 
 namespace assent::ctl {
 namespace {

@@ -5,8 +5,8 @@
 #include <sstream>
 #include <utility>
 
+#include "tests/support/databases/servers_under_test.h"
 #include "tests/support/paths.h"
-#include "tests/support/servers_under_test.h"
 
 namespace assent {
 namespace {

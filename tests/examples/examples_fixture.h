@@ -10,9 +10,9 @@
 #include <memory>
 #include <string>
 
-#include "tests/support/deployment.h"
-#include "tests/support/process.h"
-#include "tests/support/temp_dir.h"
+#include "tests/support/cluster/deployment.h"
+#include "tests/support/process/process.h"
+#include "tests/support/process/temp_dir.h"
 
 namespace assent {
 

@@ -3,7 +3,7 @@
 
 #include "tests/examples/examples_fixture.h"
 #include "tests/support/paths.h"
-#include "tests/support/stop_point.h"
+#include "tests/support/process/stop_point.h"
 
 namespace assent {
 namespace {

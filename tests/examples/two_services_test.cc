@@ -1,6 +1,6 @@
 // An order service and the stock service that it calls, in one transaction.
 #include "tests/examples/examples_fixture.h"
-#include "tests/support/stop_point.h"
+#include "tests/support/process/stop_point.h"
 
 namespace assent {
 namespace {

@@ -13,8 +13,8 @@
 #include "assent/v1/lock_service.pb.h"
 #include "coordinator/server/api/http_calls.h"
 #include "participant-agent/server/api/http_calls.h"
-#include "tests/support/process.h"
-#include "tests/support/temp_dir.h"
+#include "tests/support/process/process.h"
+#include "tests/support/process/temp_dir.h"
 
 namespace assent::http_api {
 namespace {

@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "participant-agent/server/api/http_calls.h"
-#include "tests/support/raw_connection.h"
+#include "tests/support/network/raw_connection.h"
 #include "tests/support/wait.h"
 
 namespace assent::http_api {

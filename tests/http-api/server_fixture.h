@@ -12,7 +12,7 @@
 
 #include "assent/v1/branch_service.grpc.pb.h"
 #include "http-api/server.h"
-#include "tests/support/process.h"
+#include "tests/support/process/process.h"
 
 namespace assent::http_api {
 

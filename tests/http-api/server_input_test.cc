@@ -10,7 +10,7 @@
 #include "coordinator/server/transactions/calls.h"
 #include "participant-agent/server/api/admission.h"
 #include "tests/http-api/server_fixture.h"
-#include "tests/support/raw_connection.h"
+#include "tests/support/network/raw_connection.h"
 #include "tests/support/wait.h"
 
 namespace assent::http_api {

@@ -160,7 +160,7 @@ class Broker:
             os.chown(path, pwd.getpwnam("nobody").pw_uid, -1)
 
     def _reserve_port(self) -> int:
-        """Like PickFreePort in tests/support/process.cc, whose reservations it shares."""
+        """Like PickFreePort in tests/support/process/process.cc, whose reservations it shares."""
         while True:
             port = random.SystemRandom().randrange(15000, 32000)
             reservation = socket.socket(socket.AF_UNIX)

@@ -15,7 +15,7 @@
 
 #include "quorum/proposer.h"
 #include "quorum/voter.h"
-#include "tests/support/transcript.h"
+#include "tests/support/inputs/transcript.h"
 
 namespace assent::quorum {
 namespace {

@@ -10,10 +10,10 @@
 #include <utility>
 #include <vector>
 
-#include "tests/support/assent_processes.h"
+#include "tests/support/cluster/assent_processes.h"
 #include "tests/support/paths.h"
-#include "tests/support/process.h"
-#include "tests/support/temp_dir.h"
+#include "tests/support/process/process.h"
+#include "tests/support/process/temp_dir.h"
 
 namespace assent::released {
 namespace {

@@ -8,9 +8,9 @@
 #include <string>
 #include <tuple>
 
-#include "tests/support/assent_processes.h"
+#include "tests/support/cluster/assent_processes.h"
 #include "tests/support/paths.h"
-#include "tests/support/process.h"
+#include "tests/support/process/process.h"
 
 namespace assent::released {
 namespace {

@@ -6,8 +6,8 @@
 #include <string>
 
 #include "tests/support/paths.h"
-#include "tests/support/process.h"
-#include "tests/support/temp_dir.h"
+#include "tests/support/process/process.h"
+#include "tests/support/process/temp_dir.h"
 
 namespace assent::released {
 namespace {

@@ -12,11 +12,11 @@
 #include "client/assent.h"
 #include "participant-agent/journal/journal.h"
 #include "tests/released/private_network.h"
-#include "tests/support/assent_processes.h"
-#include "tests/support/doc_page.h"
-#include "tests/support/etcd_servers.h"
+#include "tests/support/cluster/assent_processes.h"
+#include "tests/support/cluster/etcd_servers.h"
+#include "tests/support/inputs/doc_page.h"
 #include "tests/support/paths.h"
-#include "tests/support/process.h"
+#include "tests/support/process/process.h"
 
 namespace assent::released {
 namespace {

@@ -9,9 +9,9 @@
 #include <filesystem>
 
 #include "coordinator/core/log_features.h"
-#include "tests/support/bank.h"
-#include "tests/support/connect.h"
-#include "tests/support/leader.h"
+#include "tests/support/bank/bank.h"
+#include "tests/support/cluster/connect.h"
+#include "tests/support/cluster/leader.h"
 #include "tests/support/paths.h"
 
 namespace assent::released {

@@ -11,10 +11,10 @@
 #include <set>
 #include <sstream>
 
-#include "tests/support/manifests.h"
+#include "tests/support/inputs/manifests.h"
 #include "tests/support/paths.h"
-#include "tests/support/process.h"
-#include "tests/support/temp_dir.h"
+#include "tests/support/process/process.h"
+#include "tests/support/process/temp_dir.h"
 
 namespace assent {
 namespace {

@@ -10,11 +10,11 @@
 #include <string>
 #include <vector>
 
+#include "tests/support/monitoring/prometheus_server.h"
+#include "tests/support/monitoring/scrape.h"
 #include "tests/support/paths.h"
-#include "tests/support/process.h"
-#include "tests/support/prometheus_server.h"
-#include "tests/support/scrape.h"
-#include "tests/support/temp_dir.h"
+#include "tests/support/process/process.h"
+#include "tests/support/process/temp_dir.h"
 
 namespace assent {
 namespace {

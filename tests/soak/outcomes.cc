@@ -14,11 +14,11 @@
 #include "client/assent.h"
 #include "ctl/connection.h"
 #include "tests/bench/wire_agent.h"
-#include "tests/support/connect.h"
-#include "tests/support/leader.h"
-#include "tests/support/memory_in_use.h"
-#include "tests/support/process.h"
-#include "tests/support/scrape.h"
+#include "tests/support/cluster/connect.h"
+#include "tests/support/cluster/leader.h"
+#include "tests/support/monitoring/scrape.h"
+#include "tests/support/process/memory_in_use.h"
+#include "tests/support/process/process.h"
 
 namespace assent::soak {
 namespace {

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "base/status.h"
-#include "tests/support/assent_processes.h"
+#include "tests/support/cluster/assent_processes.h"
 
 namespace assent::soak {
 

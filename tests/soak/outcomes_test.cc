@@ -4,8 +4,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "tests/support/doors_under_test.h"
-#include "tests/support/memory_in_use.h"
+#include "tests/support/cluster/doors_under_test.h"
+#include "tests/support/process/memory_in_use.h"
 
 namespace assent::soak {
 namespace {

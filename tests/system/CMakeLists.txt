@@ -98,7 +98,7 @@ if(ASSENT_GRPC)
     LIBS assent::test_scrape assent::test_support assent::client PROGRAMS ${programs})
 
   # Behind a real nginx.
-  add_library(assent_slow_send SHARED ${PROJECT_SOURCE_DIR}/tests/support/slow_send.cc)
+  add_library(assent_slow_send SHARED ${PROJECT_SOURCE_DIR}/tests/support/network/slow_send.cc)
   set_target_properties(assent_slow_send PROPERTIES
     LIBRARY_OUTPUT_DIRECTORY ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
   target_link_libraries(assent_slow_send PRIVATE assent::warnings)
@@ -106,7 +106,7 @@ if(ASSENT_GRPC)
     LIBS assent::test_support assent::test_doc_page assent::client PROGRAMS assentd assent_agent assent_slow_send)
 
   # Under a real Prometheus.
-  add_library(assent_slow_disk SHARED ${PROJECT_SOURCE_DIR}/tests/support/slow_disk.cc)
+  add_library(assent_slow_disk SHARED ${PROJECT_SOURCE_DIR}/tests/support/process/slow_disk.cc)
   set_target_properties(assent_slow_disk PROPERTIES
     LIBRARY_OUTPUT_DIRECTORY ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
   target_link_libraries(assent_slow_disk PRIVATE ${CMAKE_DL_LIBS} assent::warnings)

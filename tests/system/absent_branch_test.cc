@@ -5,7 +5,7 @@
 #include <csignal>
 #include <thread>
 
-#include "tests/support/stop_point.h"
+#include "tests/support/process/stop_point.h"
 #include "tests/system/ctl_fixture.h"
 
 namespace assent::system_tests {

@@ -7,7 +7,7 @@
 #include <regex>
 #include <utility>
 
-#include "tests/support/process.h"
+#include "tests/support/process/process.h"
 
 namespace assent::system_tests {
 namespace {

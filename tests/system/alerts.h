@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "base/status.h"
-#include "tests/support/deployment.h"
-#include "tests/support/prometheus_server.h"
+#include "tests/support/cluster/deployment.h"
+#include "tests/support/monitoring/prometheus_server.h"
 
 namespace assent::system_tests {
 

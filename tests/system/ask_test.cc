@@ -1,8 +1,8 @@
 // `assentctl ask`: one question to all databases, while transfers run.
 #include <gmock/gmock.h>
 
-#include "tests/support/bank.h"
-#include "tests/support/mariadb_server.h"
+#include "tests/support/bank/bank.h"
+#include "tests/support/databases/mariadb_server.h"
 #include "tests/system/ctl_fixture.h"
 #include "tests/system/timeouts.h"
 

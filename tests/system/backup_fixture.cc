@@ -4,9 +4,9 @@
 
 #include <filesystem>
 
-#include "tests/support/connect.h"
-#include "tests/support/doc_page.h"
-#include "tests/support/doors_under_test.h"
+#include "tests/support/cluster/connect.h"
+#include "tests/support/cluster/doors_under_test.h"
+#include "tests/support/inputs/doc_page.h"
 #include "tests/system/timeouts.h"
 
 namespace assent::system_tests {

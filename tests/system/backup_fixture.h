@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "tests/support/process.h"
+#include "tests/support/process/process.h"
 #include "tests/system/group_fixture.h"
 
 namespace assent::system_tests {
@@ -21,8 +21,8 @@ class BackupTest : public GroupTest {
   static AssentdProcess& Node(int id);
   static std::string BackupFile() { return House().dir() + "/prod-eu.backup"; }
 
-  // What stands under a mark of a page (tests/support/doc_page.h): the block, and its commands in
-  // their order, without comments.
+  // What stands under a mark of a page (tests/support/inputs/doc_page.h): the block, and its
+  // commands in their order, without comments.
   static std::string BlockUnder(const std::string& mark, const std::string& language,
                                 const std::string& page = "docs/operations/cluster.md");
   static std::vector<std::string> CommandsUnder(

@@ -6,9 +6,9 @@
 #include <sstream>
 
 #include "adapters/common/history.h"
-#include "tests/support/bank.h"
-#include "tests/support/doc_page.h"
-#include "tests/support/mariadb_server.h"
+#include "tests/support/bank/bank.h"
+#include "tests/support/databases/mariadb_server.h"
+#include "tests/support/inputs/doc_page.h"
 #include "tests/system/ctl_fixture.h"
 #include "tests/system/timeouts.h"
 

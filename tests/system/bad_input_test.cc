@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "tests/support/process.h"
+#include "tests/support/process/process.h"
 #include "tests/system/system_fixture.h"
 
 namespace assent::system_tests {

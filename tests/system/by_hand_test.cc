@@ -6,8 +6,8 @@
 #include <string>
 #include <tuple>
 
-#include "tests/support/servers_under_test.h"
-#include "tests/support/stop_point.h"
+#include "tests/support/databases/servers_under_test.h"
+#include "tests/support/process/stop_point.h"
 #include "tests/system/ctl_fixture.h"
 #include "tests/system/timeouts.h"
 

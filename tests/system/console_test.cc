@@ -10,10 +10,10 @@
 #include <cstdlib>
 #include <filesystem>
 
-#include "tests/support/browser.h"
+#include "tests/support/monitoring/browser.h"
+#include "tests/support/monitoring/scrape.h"
 #include "tests/support/paths.h"
-#include "tests/support/scrape.h"
-#include "tests/support/stop_point.h"
+#include "tests/support/process/stop_point.h"
 #include "tests/system/group_fixture.h"
 #include "tests/system/timeouts.h"
 

@@ -13,8 +13,8 @@
 #include <vector>
 
 #include "base/rpc/link_metrics.h"
-#include "tests/support/process.h"
-#include "tests/support/scrape.h"
+#include "tests/support/monitoring/scrape.h"
+#include "tests/support/process/process.h"
 #include "tests/system/system_fixture.h"
 #include "tests/system/timeouts.h"
 

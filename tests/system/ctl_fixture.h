@@ -7,7 +7,7 @@
 #include <nlohmann/json.hpp>
 #include <string>
 
-#include "tests/support/process.h"
+#include "tests/support/process/process.h"
 #include "tests/system/system_fixture.h"
 #include "tests/system/timeouts.h"
 

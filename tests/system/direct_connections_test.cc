@@ -2,9 +2,9 @@
 #include <gtest/gtest.h>
 
 #include "client/assent.h"
-#include "tests/support/deployment.h"
-#include "tests/support/process.h"
-#include "tests/support/scrape.h"
+#include "tests/support/cluster/deployment.h"
+#include "tests/support/monitoring/scrape.h"
+#include "tests/support/process/process.h"
 
 namespace assent::system_tests {
 namespace {

@@ -7,10 +7,10 @@
 #include <chrono>
 
 #include "adapters/common/trial.h"
-#include "tests/support/assent_processes.h"
-#include "tests/support/certificates.h"
-#include "tests/support/process.h"
-#include "tests/support/temp_dir.h"
+#include "tests/support/cluster/assent_processes.h"
+#include "tests/support/network/certificates.h"
+#include "tests/support/process/process.h"
+#include "tests/support/process/temp_dir.h"
 #include "tests/system/ctl_fixture.h"
 #include "tests/system/host_findings.h"
 

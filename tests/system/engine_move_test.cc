@@ -11,10 +11,10 @@
 #include <sstream>
 
 #include "base/failpoint.h"
-#include "tests/support/doc_page.h"
-#include "tests/support/doors_under_test.h"
-#include "tests/support/etcd_servers.h"
-#include "tests/support/stop_point.h"
+#include "tests/support/cluster/doors_under_test.h"
+#include "tests/support/cluster/etcd_servers.h"
+#include "tests/support/inputs/doc_page.h"
+#include "tests/support/process/stop_point.h"
 #include "tests/system/backup_fixture.h"
 #include "tests/system/raw_node.h"
 #include "tests/system/timeouts.h"

@@ -8,7 +8,7 @@
 #include "assent/v1/branch_service.grpc.pb.h"
 #include "assent/v1/status_details.pb.h"
 #include "assent/v1/transaction_service.grpc.pb.h"
-#include "tests/support/deployment.h"
+#include "tests/support/cluster/deployment.h"
 
 namespace assent::system_tests {
 namespace {

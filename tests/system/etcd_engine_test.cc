@@ -8,7 +8,7 @@
 #include <thread>
 #include <vector>
 
-#include "tests/support/process.h"
+#include "tests/support/process/process.h"
 #include "tests/system/group_fixture.h"
 #include "tests/system/raw_node.h"
 #include "tests/system/thawed_leader.h"

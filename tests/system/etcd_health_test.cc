@@ -4,8 +4,8 @@
 
 #include <nlohmann/json.hpp>
 
-#include "tests/support/process.h"
-#include "tests/support/scrape.h"
+#include "tests/support/monitoring/scrape.h"
+#include "tests/support/process/process.h"
 #include "tests/system/group_fixture.h"
 #include "tests/system/timeouts.h"
 

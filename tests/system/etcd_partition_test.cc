@@ -3,8 +3,8 @@
 
 #include <thread>
 
-#include "tests/support/etcd_servers.h"
-#include "tests/support/process.h"
+#include "tests/support/cluster/etcd_servers.h"
+#include "tests/support/process/process.h"
 #include "tests/system/partition_fixture.h"
 #include "tests/system/timeouts.h"
 

@@ -8,8 +8,8 @@
 #include <utility>
 #include <vector>
 
-#include "tests/support/process.h"
-#include "tests/support/temp_dir.h"
+#include "tests/support/process/process.h"
+#include "tests/support/process/temp_dir.h"
 #include "tests/system/group_fixture.h"
 
 namespace assent::system_tests {

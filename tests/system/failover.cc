@@ -6,8 +6,8 @@
 
 #include "ctl/connection.h"
 #include "ctl/output/render.h"
-#include "tests/support/leader.h"
-#include "tests/support/process.h"
+#include "tests/support/cluster/leader.h"
+#include "tests/support/process/process.h"
 #include "tests/system/timeouts.h"
 
 namespace assent::system_tests {

@@ -7,7 +7,7 @@
 
 #include "assent/v1/admin_service.pb.h"
 #include "base/status.h"
-#include "tests/support/deployment.h"
+#include "tests/support/cluster/deployment.h"
 #include "tests/system/probe.h"
 
 namespace assent::system_tests {

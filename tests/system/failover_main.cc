@@ -4,7 +4,7 @@
 #include <string>
 
 #include "base/config/options.h"
-#include "tests/support/bank.h"
+#include "tests/support/bank/bank.h"
 #include "tests/system/failover.h"
 
 namespace assent::system_tests {

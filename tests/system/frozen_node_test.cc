@@ -6,8 +6,8 @@
 #include <chrono>
 #include <nlohmann/json.hpp>
 
-#include "tests/support/doors_under_test.h"
-#include "tests/support/process.h"
+#include "tests/support/cluster/doors_under_test.h"
+#include "tests/support/process/process.h"
 #include "tests/system/group_fixture.h"
 #include "tests/system/lost_transaction.h"
 #include "tests/system/timeouts.h"

@@ -5,7 +5,7 @@
 
 #include <set>
 
-#include "tests/support/doors_under_test.h"
+#include "tests/support/cluster/doors_under_test.h"
 #include "tests/system/backup_fixture.h"
 #include "tests/system/probe_load.h"
 #include "tests/system/timeouts.h"

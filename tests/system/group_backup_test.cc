@@ -4,8 +4,8 @@
 
 #include <filesystem>
 
-#include "tests/support/connect.h"
-#include "tests/support/doc_page.h"
+#include "tests/support/cluster/connect.h"
+#include "tests/support/inputs/doc_page.h"
 #include "tests/system/backup_fixture.h"
 #include "tests/system/raw_node.h"
 #include "tests/system/timeouts.h"

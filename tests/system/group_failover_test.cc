@@ -10,8 +10,8 @@
 #include <sstream>
 #include <thread>
 
-#include "tests/support/doors_under_test.h"
-#include "tests/support/process.h"
+#include "tests/support/cluster/doors_under_test.h"
+#include "tests/support/process/process.h"
 #include "tests/system/group_fixture.h"
 #include "tests/system/thawed_leader.h"
 #include "tests/system/timeouts.h"

@@ -2,8 +2,8 @@
 
 #include <utility>
 
-#include "tests/support/process.h"
-#include "tests/support/scrape.h"
+#include "tests/support/monitoring/scrape.h"
+#include "tests/support/process/process.h"
 #include "tests/system/timeouts.h"
 
 namespace assent::system_tests {

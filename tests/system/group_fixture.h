@@ -10,9 +10,9 @@
 #include <string>
 #include <vector>
 
-#include "tests/support/bank.h"
-#include "tests/support/deployment.h"
-#include "tests/support/leader.h"
+#include "tests/support/bank/bank.h"
+#include "tests/support/cluster/deployment.h"
+#include "tests/support/cluster/leader.h"
 #include "tests/system/failover.h"
 #include "tests/system/probe.h"
 #include "tests/system/timeouts.h"

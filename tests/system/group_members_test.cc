@@ -5,8 +5,8 @@
 #include <filesystem>
 #include <thread>
 
-#include "tests/support/doors_under_test.h"
-#include "tests/support/process.h"
+#include "tests/support/cluster/doors_under_test.h"
+#include "tests/support/process/process.h"
 #include "tests/system/group_fixture.h"
 #include "tests/system/raw_node.h"
 #include "tests/system/timeouts.h"

@@ -3,7 +3,7 @@
 
 #include <thread>
 
-#include "tests/support/process.h"
+#include "tests/support/process/process.h"
 #include "tests/system/partition_fixture.h"
 #include "tests/system/thawed_leader.h"
 #include "tests/system/timeouts.h"

@@ -6,12 +6,12 @@
 #include <fstream>
 
 #include "base/random.h"
-#include "tests/support/assent_processes.h"
-#include "tests/support/certificates.h"
-#include "tests/support/doors_under_test.h"
-#include "tests/support/leader.h"
-#include "tests/support/process.h"
-#include "tests/support/temp_dir.h"
+#include "tests/support/cluster/assent_processes.h"
+#include "tests/support/cluster/doors_under_test.h"
+#include "tests/support/cluster/leader.h"
+#include "tests/support/network/certificates.h"
+#include "tests/support/process/process.h"
+#include "tests/support/process/temp_dir.h"
 #include "tests/system/timeouts.h"
 
 namespace assent::system_tests {

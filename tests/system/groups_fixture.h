@@ -18,8 +18,8 @@
 #include "base/ids.h"
 #include "base/random.h"
 #include "coordinator/core/key_home.h"
-#include "tests/support/connect.h"
-#include "tests/support/process.h"
+#include "tests/support/cluster/connect.h"
+#include "tests/support/process/process.h"
 #include "tests/system/group_fixture.h"
 
 namespace assent::system_tests {

@@ -7,8 +7,8 @@
 #include <memory>
 #include <set>
 
-#include "tests/support/doors_under_test.h"
-#include "tests/support/etcd_servers.h"
+#include "tests/support/cluster/doors_under_test.h"
+#include "tests/support/cluster/etcd_servers.h"
 #include "tests/system/backup_fixture.h"
 #include "tests/system/groups_fixture.h"
 #include "tests/system/timeouts.h"

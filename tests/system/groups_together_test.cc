@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "tests/support/etcd_servers.h"
+#include "tests/support/cluster/etcd_servers.h"
 #include "tests/system/groups_fixture.h"
 #include "tests/system/timeouts.h"
 

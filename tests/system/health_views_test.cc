@@ -8,10 +8,10 @@
 #include <set>
 #include <thread>
 
-#include "tests/support/browser.h"
+#include "tests/support/monitoring/browser.h"
+#include "tests/support/monitoring/scrape.h"
 #include "tests/support/paths.h"
-#include "tests/support/scrape.h"
-#include "tests/support/stop_point.h"
+#include "tests/support/process/stop_point.h"
 #include "tests/system/group_fixture.h"
 
 namespace assent::system_tests {

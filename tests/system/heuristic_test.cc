@@ -8,8 +8,8 @@
 
 #include "assent/v1/admin_service.grpc.pb.h"
 #include "assent/v1/transaction_service.grpc.pb.h"
-#include "tests/support/process.h"
-#include "tests/support/stop_point.h"
+#include "tests/support/process/process.h"
+#include "tests/support/process/stop_point.h"
 #include "tests/system/system_fixture.h"
 #include "tests/system/timeouts.h"
 

@@ -2,7 +2,7 @@
 // below them. Only the addresses are those of this house.
 #include <gmock/gmock.h>
 
-#include "tests/support/doc_page.h"
+#include "tests/support/inputs/doc_page.h"
 #include "tests/system/system_fixture.h"
 #include "tests/system/timeouts.h"
 

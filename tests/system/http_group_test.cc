@@ -4,8 +4,8 @@
 
 #include <nlohmann/json.hpp>
 
-#include "tests/support/assent_processes.h"
-#include "tests/support/certificates.h"
+#include "tests/support/cluster/assent_processes.h"
+#include "tests/support/network/certificates.h"
 #include "tests/system/timeouts.h"
 
 namespace assent::system_tests {

@@ -6,7 +6,7 @@
 #include <future>
 #include <nlohmann/json.hpp>
 
-#include "tests/support/assent_processes.h"
+#include "tests/support/cluster/assent_processes.h"
 #include "tests/system/timeouts.h"
 
 namespace assent::system_tests {

@@ -7,8 +7,8 @@
 #include <thread>
 
 #include "base/ids.h"
-#include "tests/support/assent_processes.h"
-#include "tests/support/stop_point.h"
+#include "tests/support/cluster/assent_processes.h"
+#include "tests/support/process/stop_point.h"
 #include "tests/system/ctl_fixture.h"
 #include "tests/system/timeouts.h"
 

@@ -6,7 +6,7 @@
 #include <future>
 
 #include "client/pqxx.h"
-#include "tests/support/stop_point.h"
+#include "tests/support/process/stop_point.h"
 #include "tests/system/system_fixture.h"
 
 namespace assent::system_tests::isolation {

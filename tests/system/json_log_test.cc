@@ -5,8 +5,8 @@
 #include <sstream>
 #include <vector>
 
-#include "tests/support/doc_page.h"
-#include "tests/support/process.h"
+#include "tests/support/inputs/doc_page.h"
+#include "tests/support/process/process.h"
 #include "tests/system/system_fixture.h"
 
 namespace assent::system_tests {

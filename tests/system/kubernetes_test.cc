@@ -8,13 +8,13 @@
 #include <regex>
 
 #include "client/assent.h"
-#include "tests/support/assent_processes.h"
-#include "tests/support/certificates.h"
-#include "tests/support/doc_page.h"
-#include "tests/support/etcd_servers.h"
-#include "tests/support/manifests.h"
-#include "tests/support/postgres_server.h"
-#include "tests/support/scrape.h"
+#include "tests/support/cluster/assent_processes.h"
+#include "tests/support/cluster/etcd_servers.h"
+#include "tests/support/databases/postgres_server.h"
+#include "tests/support/inputs/doc_page.h"
+#include "tests/support/inputs/manifests.h"
+#include "tests/support/monitoring/scrape.h"
+#include "tests/support/network/certificates.h"
 #include "tests/system/timeouts.h"
 
 namespace assent::system_tests {

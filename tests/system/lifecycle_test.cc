@@ -2,7 +2,7 @@
 // what must be left alone.
 #include <thread>
 
-#include "tests/support/process.h"
+#include "tests/support/process/process.h"
 #include "tests/system/system_fixture.h"
 #include "tests/system/timeouts.h"
 

@@ -12,11 +12,11 @@
 #include <vector>
 
 #include "client/assent.h"
-#include "tests/support/assent_processes.h"
-#include "tests/support/leader.h"
-#include "tests/support/process.h"
-#include "tests/support/scrape.h"
-#include "tests/support/temp_dir.h"
+#include "tests/support/cluster/assent_processes.h"
+#include "tests/support/cluster/leader.h"
+#include "tests/support/monitoring/scrape.h"
+#include "tests/support/process/process.h"
+#include "tests/support/process/temp_dir.h"
 #include "tests/system/timeouts.h"
 
 namespace assent::system_tests {

@@ -6,9 +6,9 @@
 #include <string>
 
 #include "adapters/resource_manager.h"
-#include "tests/support/assent_processes.h"
-#include "tests/support/postgres_server.h"
-#include "tests/support/temp_dir.h"
+#include "tests/support/cluster/assent_processes.h"
+#include "tests/support/databases/postgres_server.h"
+#include "tests/support/process/temp_dir.h"
 
 namespace assent::system_tests {
 

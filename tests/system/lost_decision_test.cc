@@ -3,7 +3,7 @@
 
 #include <filesystem>
 
-#include "tests/support/stop_point.h"
+#include "tests/support/process/stop_point.h"
 #include "tests/system/ctl_fixture.h"
 
 namespace assent::system_tests {

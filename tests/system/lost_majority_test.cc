@@ -7,7 +7,7 @@
 #include <set>
 #include <string>
 
-#include "tests/support/doc_page.h"
+#include "tests/support/inputs/doc_page.h"
 #include "tests/system/backup_fixture.h"
 #include "tests/system/probe_load.h"
 

@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "tests/support/deployment.h"
+#include "tests/support/cluster/deployment.h"
 
 namespace assent::system_tests {
 

@@ -5,10 +5,10 @@
 #include "client/assent.h"
 #include "client/mysqlcppconn.h"
 #include "client/pqxx.h"
-#include "tests/support/amazon_imitation.h"
-#include "tests/support/assent_processes.h"
-#include "tests/support/postgres_server.h"
-#include "tests/support/servers_under_test.h"
+#include "tests/support/cluster/assent_processes.h"
+#include "tests/support/databases/amazon_imitation.h"
+#include "tests/support/databases/postgres_server.h"
+#include "tests/support/databases/servers_under_test.h"
 #include "tests/system/timeouts.h"
 
 namespace assent::system_tests {

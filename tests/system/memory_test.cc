@@ -6,7 +6,7 @@
 #include <thread>
 #include <vector>
 
-#include "tests/support/memory_in_use.h"
+#include "tests/support/process/memory_in_use.h"
 #include "tests/system/system_fixture.h"
 
 namespace assent::system_tests {

@@ -8,7 +8,7 @@
 #include <memory>
 #include <string>
 
-#include "tests/support/prometheus_server.h"
+#include "tests/support/monitoring/prometheus_server.h"
 #include "tests/system/alerts.h"
 #include "tests/system/group_fixture.h"
 

@@ -13,12 +13,12 @@
 #include <thread>
 #include <vector>
 
-#include "tests/support/connect.h"
-#include "tests/support/doc_page.h"
+#include "tests/support/cluster/connect.h"
+#include "tests/support/inputs/doc_page.h"
+#include "tests/support/monitoring/prometheus_server.h"
+#include "tests/support/monitoring/scrape.h"
 #include "tests/support/paths.h"
-#include "tests/support/prometheus_server.h"
-#include "tests/support/scrape.h"
-#include "tests/support/stop_point.h"
+#include "tests/support/process/stop_point.h"
 #include "tests/system/alerts.h"
 #include "tests/system/group_fixture.h"
 #include "tests/system/losing_failover.h"

@@ -5,8 +5,8 @@
 #include <thread>
 
 #include "tests/adapters/mysql_relay.h"
-#include "tests/support/mysql_server.h"
-#include "tests/support/stop_point.h"
+#include "tests/support/databases/mysql_server.h"
+#include "tests/support/process/stop_point.h"
 #include "tests/system/system_fixture.h"
 #include "tests/system/timeouts.h"
 

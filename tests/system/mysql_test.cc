@@ -3,9 +3,9 @@
 // it.
 #include <thread>
 
-#include "tests/support/mysql_server.h"
-#include "tests/support/process.h"
-#include "tests/support/stop_point.h"
+#include "tests/support/databases/mysql_server.h"
+#include "tests/support/process/process.h"
+#include "tests/support/process/stop_point.h"
 #include "tests/system/system_fixture.h"
 #include "tests/system/timeouts.h"
 

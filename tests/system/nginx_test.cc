@@ -6,10 +6,10 @@
 #include <string>
 
 #include "client/assent.h"
-#include "tests/support/assent_processes.h"
-#include "tests/support/doc_page.h"
-#include "tests/support/fetched_server.h"
-#include "tests/support/postgres_server.h"
+#include "tests/support/cluster/assent_processes.h"
+#include "tests/support/databases/fetched_server.h"
+#include "tests/support/databases/postgres_server.h"
+#include "tests/support/inputs/doc_page.h"
 #include "tests/system/timeouts.h"
 
 namespace assent::system_tests {

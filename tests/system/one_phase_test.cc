@@ -7,8 +7,8 @@
 
 #include "assent/v1/transaction_service.grpc.pb.h"
 #include "client/pqxx.h"
-#include "tests/support/scrape.h"
-#include "tests/support/stop_point.h"
+#include "tests/support/monitoring/scrape.h"
+#include "tests/support/process/stop_point.h"
 #include "tests/system/system_fixture.h"
 
 namespace assent::system_tests::one_phase {

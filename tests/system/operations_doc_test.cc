@@ -9,10 +9,10 @@
 #include <utility>
 
 #include "client/assent.h"
-#include "tests/support/assent_processes.h"
-#include "tests/support/doc_page.h"
-#include "tests/support/process.h"
-#include "tests/support/temp_dir.h"
+#include "tests/support/cluster/assent_processes.h"
+#include "tests/support/inputs/doc_page.h"
+#include "tests/support/process/process.h"
+#include "tests/support/process/temp_dir.h"
 #include "tests/system/timeouts.h"
 
 namespace assent::system_tests {

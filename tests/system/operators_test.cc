@@ -9,9 +9,9 @@
 #include <csignal>
 #include <future>
 
-#include "tests/support/assent_processes.h"
-#include "tests/support/connect.h"
-#include "tests/support/stop_point.h"
+#include "tests/support/cluster/assent_processes.h"
+#include "tests/support/cluster/connect.h"
+#include "tests/support/process/stop_point.h"
 #include "tests/system/ctl_fixture.h"
 #include "tests/system/lost_transaction.h"
 #include "tests/system/timeouts.h"

@@ -7,8 +7,8 @@
 #include <future>
 #include <nlohmann/json.hpp>
 
-#include "tests/support/process.h"
-#include "tests/support/stop_point.h"
+#include "tests/support/process/process.h"
+#include "tests/support/process/stop_point.h"
 #include "tests/system/group_fixture.h"
 #include "tests/system/lost_transaction.h"
 #include "tests/system/timeouts.h"

@@ -11,8 +11,8 @@
 #include <pqxx/nontransaction>
 #include <stdexcept>
 
-#include "tests/support/process.h"
-#include "tests/support/scrape.h"
+#include "tests/support/monitoring/scrape.h"
+#include "tests/support/process/process.h"
 #include "tests/system/system_fixture.h"
 
 namespace assent::system_tests {

@@ -5,8 +5,8 @@
 #include <memory>
 #include <string>
 
-#include "tests/support/node_network.h"
-#include "tests/support/temp_dir.h"
+#include "tests/support/network/node_network.h"
+#include "tests/support/process/temp_dir.h"
 #include "tests/system/group_fixture.h"
 #include "tests/system/raw_node.h"
 

@@ -14,10 +14,10 @@
 #include "base/rpc/credentials.h"
 #include "base/rpc/dial.h"
 #include "base/socket/descriptors.h"
-#include "tests/support/assent_processes.h"
-#include "tests/support/memory_in_use.h"
-#include "tests/support/raw_connection.h"
-#include "tests/support/scrape.h"
+#include "tests/support/cluster/assent_processes.h"
+#include "tests/support/monitoring/scrape.h"
+#include "tests/support/network/raw_connection.h"
+#include "tests/support/process/memory_in_use.h"
 #include "tests/support/wait.h"
 
 namespace assent::system_tests {

@@ -5,7 +5,7 @@
 #include <future>
 #include <string>
 
-#include "tests/support/stop_point.h"
+#include "tests/support/process/stop_point.h"
 #include "tests/system/host_findings.h"
 #include "tests/system/losing_failover.h"
 #include "tests/system/timeouts.h"

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "tests/support/connect.h"
+#include "tests/support/cluster/connect.h"
 #include "tests/system/timeouts.h"
 
 namespace assent::system_tests {

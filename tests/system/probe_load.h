@@ -11,8 +11,8 @@
 #include <thread>
 #include <vector>
 
-#include "tests/support/connect.h"
-#include "tests/support/deployment.h"
+#include "tests/support/cluster/connect.h"
+#include "tests/support/cluster/deployment.h"
 
 namespace assent::system_tests {
 

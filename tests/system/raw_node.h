@@ -6,7 +6,7 @@
 #include <string>
 
 #include "assent/v1/transaction_service.grpc.pb.h"
-#include "tests/support/assent_processes.h"
+#include "tests/support/cluster/assent_processes.h"
 
 namespace assent::system_tests {
 

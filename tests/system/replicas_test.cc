@@ -16,10 +16,10 @@
 #include <vector>
 
 #include "client/assent.h"
-#include "tests/support/assent_processes.h"
-#include "tests/support/mariadb_server.h"
-#include "tests/support/mysql_server.h"
-#include "tests/support/postgres_server.h"
+#include "tests/support/cluster/assent_processes.h"
+#include "tests/support/databases/mariadb_server.h"
+#include "tests/support/databases/mysql_server.h"
+#include "tests/support/databases/postgres_server.h"
 #include "tests/system/timeouts.h"
 
 namespace assent::system_tests {

@@ -11,9 +11,9 @@
 #include <utility>
 #include <vector>
 
-#include "tests/support/connect.h"
-#include "tests/support/doc_page.h"
-#include "tests/support/prometheus_server.h"
+#include "tests/support/cluster/connect.h"
+#include "tests/support/inputs/doc_page.h"
+#include "tests/support/monitoring/prometheus_server.h"
 #include "tests/system/group_fixture.h"
 #include "tests/system/lost_transaction.h"
 #include "tests/system/timeouts.h"

@@ -1,7 +1,7 @@
 // A promoted scope on real databases, with each component killed at each step.
 #include <future>
 
-#include "tests/support/stop_point.h"
+#include "tests/support/process/stop_point.h"
 #include "tests/support/wait.h"
 #include "tests/system/scope_fixture.h"
 

@@ -12,11 +12,11 @@
 #include <utility>
 
 #include "client/assent.h"
-#include "tests/support/assent_processes.h"
-#include "tests/support/doc_page.h"
-#include "tests/support/postgres_server.h"
-#include "tests/support/process.h"
-#include "tests/support/temp_dir.h"
+#include "tests/support/cluster/assent_processes.h"
+#include "tests/support/databases/postgres_server.h"
+#include "tests/support/inputs/doc_page.h"
+#include "tests/support/process/process.h"
+#include "tests/support/process/temp_dir.h"
 
 namespace assent::system_tests {
 namespace {

@@ -1,9 +1,9 @@
 // Two agents at one database: what one of them leaves behind the other ends.
 #include <gmock/gmock.h>
 
-#include "tests/support/connect.h"
-#include "tests/support/process.h"
-#include "tests/support/scrape.h"
+#include "tests/support/cluster/connect.h"
+#include "tests/support/monitoring/scrape.h"
+#include "tests/support/process/process.h"
 #include "tests/system/ctl_fixture.h"
 
 namespace assent::system_tests {

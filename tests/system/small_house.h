@@ -4,11 +4,11 @@
 #include <memory>
 #include <string>
 
-#include "tests/support/assent_processes.h"
-#include "tests/support/mariadb_server.h"
-#include "tests/support/postgres_server.h"
-#include "tests/support/process.h"
-#include "tests/support/temp_dir.h"
+#include "tests/support/cluster/assent_processes.h"
+#include "tests/support/databases/mariadb_server.h"
+#include "tests/support/databases/postgres_server.h"
+#include "tests/support/process/process.h"
+#include "tests/support/process/temp_dir.h"
 
 namespace assent::system_tests {
 

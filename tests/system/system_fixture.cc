@@ -2,8 +2,8 @@
 
 #include <vector>
 
-#include "tests/support/connect.h"
-#include "tests/support/memory_in_use.h"
+#include "tests/support/cluster/connect.h"
+#include "tests/support/process/memory_in_use.h"
 #include "tests/system/timeouts.h"
 
 namespace assent::system_tests {

@@ -9,7 +9,7 @@
 #include <string>
 
 #include "client/assent.h"
-#include "tests/support/deployment.h"
+#include "tests/support/cluster/deployment.h"
 
 namespace assent::system_tests {
 

@@ -5,9 +5,9 @@
 #include <future>
 #include <thread>
 
-#include "tests/support/leader.h"
-#include "tests/support/process.h"
-#include "tests/support/scrape.h"
+#include "tests/support/cluster/leader.h"
+#include "tests/support/monitoring/scrape.h"
+#include "tests/support/process/process.h"
 #include "tests/system/raw_node.h"
 #include "tests/system/timeouts.h"
 

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "base/status.h"
-#include "tests/support/deployment.h"
+#include "tests/support/cluster/deployment.h"
 #include "tests/system/probe.h"
 
 namespace assent::system_tests {

@@ -4,7 +4,7 @@
 #include <chrono>
 #include <string>
 
-#include "tests/support/assent_processes.h"
+#include "tests/support/cluster/assent_processes.h"
 #include "tests/support/wait.h"
 
 namespace assent::system_tests {

@@ -6,9 +6,9 @@
 #include "assent/v1/admin_service.grpc.pb.h"
 #include "base/rpc/connect_hint.h"
 #include "ctl/certs/store.h"
-#include "tests/support/certificates.h"
-#include "tests/support/connect.h"
-#include "tests/support/scrape.h"
+#include "tests/support/cluster/connect.h"
+#include "tests/support/monitoring/scrape.h"
+#include "tests/support/network/certificates.h"
 #include "tests/system/system_fixture.h"
 #include "tests/system/timeouts.h"
 

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "base/socket/sockets.h"
-#include "tests/support/span_collector.h"
+#include "tests/support/monitoring/span_collector.h"
 #include "tests/system/system_fixture.h"
 #include "tests/system/timeouts.h"
 

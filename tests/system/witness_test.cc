@@ -4,7 +4,7 @@
 
 #include <thread>
 
-#include "tests/support/stop_point.h"
+#include "tests/support/process/stop_point.h"
 #include "tests/system/ctl_fixture.h"
 #include "tests/system/timeouts.h"
 

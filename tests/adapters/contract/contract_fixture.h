@@ -14,7 +14,7 @@
 #include "tests/adapters/collecting_sink.h"
 #include "tests/adapters/contract/server.h"
 #include "tests/adapters/print_answers.h"
-#include "tests/support/process.h"
+#include "tests/support/process/process.h"
 
 namespace assent::adapters {
 

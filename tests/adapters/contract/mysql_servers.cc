@@ -3,7 +3,7 @@
 
 #include "tests/adapters/contract/server.h"
 #include "tests/adapters/mysql_app_session.h"
-#include "tests/support/servers_under_test.h"
+#include "tests/support/databases/servers_under_test.h"
 #include "tests/support/wait.h"
 
 namespace assent::adapters::contract {

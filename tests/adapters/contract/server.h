@@ -12,7 +12,7 @@
 #include "adapters/common/kinds.h"
 #include "adapters/resource_manager.h"
 #include "base/status.h"
-#include "tests/support/postgres_server.h"  // Rows
+#include "tests/support/databases/postgres_server.h"  // Rows
 
 namespace assent::adapters::contract {
 

@@ -13,7 +13,7 @@
 #include "base/direct/server.h"
 #include "base/rpc/renewed_credentials.h"
 #include "base/tls/context.h"
-#include "tests/support/test_certificate.h"
+#include "tests/support/network/test_certificate.h"
 #include "tests/support/wait.h"
 
 namespace assent::direct {

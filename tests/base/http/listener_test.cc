@@ -9,9 +9,9 @@
 
 #include "base/http/request_reader.h"
 #include "base/tls/renewed_context.h"
-#include "tests/support/certificates.h"
-#include "tests/support/process.h"
-#include "tests/support/raw_connection.h"
+#include "tests/support/network/certificates.h"
+#include "tests/support/network/raw_connection.h"
+#include "tests/support/process/process.h"
 #include "tests/support/wait.h"
 
 namespace assent::http {

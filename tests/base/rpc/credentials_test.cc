@@ -9,7 +9,7 @@
 #include <filesystem>
 
 #include "tests/base/rpc/listening_server.h"
-#include "tests/support/test_certificate.h"
+#include "tests/support/network/test_certificate.h"
 #include "tests/support/wait.h"
 
 namespace assent::rpc {

@@ -14,7 +14,7 @@
 
 #include "base/rpc/connect_hint.h"
 #include "tests/base/rpc/listening_server.h"
-#include "tests/support/slow_way.h"
+#include "tests/support/network/slow_way.h"
 #include "tests/support/wait.h"
 
 namespace assent::rpc {

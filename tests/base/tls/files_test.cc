@@ -8,8 +8,8 @@
 #include <fstream>
 
 #include "base/tls/certificate_ends.h"
-#include "tests/support/temp_dir.h"
-#include "tests/support/test_certificate.h"
+#include "tests/support/network/test_certificate.h"
+#include "tests/support/process/temp_dir.h"
 
 namespace assent::tls {
 namespace {

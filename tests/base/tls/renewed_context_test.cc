@@ -7,8 +7,8 @@
 #include <memory>
 #include <string>
 
-#include "tests/support/temp_dir.h"
-#include "tests/support/test_certificate.h"
+#include "tests/support/network/test_certificate.h"
+#include "tests/support/process/temp_dir.h"
 #include "tests/support/wait.h"
 
 namespace assent::tls {

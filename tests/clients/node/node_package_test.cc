@@ -12,13 +12,13 @@
 #include <utility>
 #include <vector>
 
-#include "tests/support/bank_books.h"
-#include "tests/support/certificates.h"
-#include "tests/support/deployment.h"
-#include "tests/support/doc_page.h"
-#include "tests/support/leader.h"
-#include "tests/support/process.h"
-#include "tests/support/temp_dir.h"
+#include "tests/support/bank/bank_books.h"
+#include "tests/support/cluster/deployment.h"
+#include "tests/support/cluster/leader.h"
+#include "tests/support/inputs/doc_page.h"
+#include "tests/support/network/certificates.h"
+#include "tests/support/process/process.h"
+#include "tests/support/process/temp_dir.h"
 #include "tests/support/wait.h"
 
 namespace assent {

@@ -6,8 +6,8 @@
 
 #include <map>
 
-#include "tests/support/certificates.h"
-#include "tests/support/doc_page.h"
+#include "tests/support/inputs/doc_page.h"
+#include "tests/support/network/certificates.h"
 
 namespace assent::coordinator {
 namespace {

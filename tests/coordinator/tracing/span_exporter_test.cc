@@ -6,9 +6,9 @@
 
 #include "base/socket/sockets.h"
 #include "tests/coordinator/tracing/ended_transactions.h"
-#include "tests/support/process.h"
-#include "tests/support/span_collector.h"
-#include "tests/support/temp_dir.h"
+#include "tests/support/monitoring/span_collector.h"
+#include "tests/support/process/process.h"
+#include "tests/support/process/temp_dir.h"
 #include "tests/support/wait.h"
 
 namespace assent::coordinator {

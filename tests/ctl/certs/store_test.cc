@@ -7,7 +7,7 @@
 #include <filesystem>
 
 #include "base/files/new_file.h"
-#include "tests/support/temp_dir.h"
+#include "tests/support/process/temp_dir.h"
 
 namespace assent::certs {
 namespace {

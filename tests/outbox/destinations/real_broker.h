@@ -9,7 +9,7 @@
 #include <string>
 
 #include "tests/support/paths.h"
-#include "tests/support/process.h"
+#include "tests/support/process/process.h"
 
 namespace assent::outbox {
 

@@ -4,8 +4,8 @@
 #include <string>
 
 #include "outbox/destinations/destination.h"
-#include "tests/support/temp_dir.h"
-#include "tests/support/test_certificate.h"
+#include "tests/support/network/test_certificate.h"
+#include "tests/support/process/temp_dir.h"
 
 namespace assent::outbox {
 

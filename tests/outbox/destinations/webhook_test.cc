@@ -8,7 +8,7 @@
 #include "outbox/destinations/webhook_signature.h"
 #include "tests/outbox/destinations/sample_batch.h"
 #include "tests/outbox/destinations/webhook_receiver.h"
-#include "tests/support/process.h"
+#include "tests/support/process/process.h"
 
 namespace assent::outbox {
 namespace {

@@ -2,7 +2,7 @@
 #include <filesystem>
 
 #include "tests/outbox/store/server.h"
-#include "tests/support/servers_under_test.h"
+#include "tests/support/databases/servers_under_test.h"
 
 namespace assent::outbox {
 namespace {

@@ -1,4 +1,4 @@
-#include "tests/support/postgres_server.h"
+#include "tests/support/databases/postgres_server.h"
 
 #include <gtest/gtest.h>
 

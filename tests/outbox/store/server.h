@@ -7,7 +7,7 @@
 
 #include "adapters/resource_manager.h"
 #include "base/status.h"
-#include "tests/support/process.h"
+#include "tests/support/process/process.h"
 
 namespace assent::outbox {
 

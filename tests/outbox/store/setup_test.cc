@@ -3,7 +3,7 @@
 #include <future>
 
 #include "tests/outbox/store/fixture.h"
-#include "tests/support/temp_dir.h"
+#include "tests/support/process/temp_dir.h"
 
 namespace assent::outbox {
 namespace {

@@ -1,8 +1,8 @@
 #include <utility>
 
-#include "tests/support/etcd_servers.h"
-#include "tests/support/process.h"
-#include "tests/support/temp_dir.h"
+#include "tests/support/cluster/etcd_servers.h"
+#include "tests/support/process/process.h"
+#include "tests/support/process/temp_dir.h"
 #include "tests/support/wait.h"
 #include "tests/txlog/contract/fleet.h"
 #include "txlog/etcd/etcd_log.h"

@@ -12,8 +12,8 @@
 #include <grpcpp/server_builder.h>
 
 #include "etcd/rpc.grpc.pb.h"
-#include "tests/support/certificates.h"
-#include "tests/support/temp_dir.h"
+#include "tests/support/network/certificates.h"
+#include "tests/support/process/temp_dir.h"
 #include "tests/support/wait.h"
 #include "txlog/etcd/ask.h"
 

@@ -10,8 +10,8 @@
 #include <future>
 #include <thread>
 
-#include "tests/support/etcd_servers.h"
-#include "tests/support/temp_dir.h"
+#include "tests/support/cluster/etcd_servers.h"
+#include "tests/support/process/temp_dir.h"
 #include "tests/support/wait.h"
 #include "tests/txlog/contract/contract_fixture.h"
 #include "txlog/etcd/group.h"

@@ -29,7 +29,7 @@
 
 #include "tests/simulation/etcd_model.h"
 #include "tests/simulation/etcd_text.h"
-#include "tests/support/transcript.h"
+#include "tests/support/inputs/transcript.h"
 #include "txlog/etcd/core/batch.h"
 #include "txlog/etcd/core/member.h"
 

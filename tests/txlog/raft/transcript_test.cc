@@ -20,7 +20,7 @@
 
 #include "tests/simulation/raft_cluster.h"
 #include "tests/simulation/raft_text.h"
-#include "tests/support/transcript.h"
+#include "tests/support/inputs/transcript.h"
 
 namespace assent::simulation {
 namespace {

@@ -7,7 +7,7 @@
 #include <optional>
 #include <thread>
 
-#include "tests/support/process.h"
+#include "tests/support/process/process.h"
 #include "tests/support/wait.h"
 #include "tests/txlog/transport/test_certificates.h"
 #include "tests/txlog/transport/test_node.h"

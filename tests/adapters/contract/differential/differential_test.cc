@@ -17,7 +17,7 @@
 #include "tests/adapters/contract/differential/plain_transaction.h"
 #include "tests/adapters/contract/differential/session_pool.h"
 #include "tests/adapters/contract/differential/transcript.h"
-#include "tests/support/temp_dir.h"
+#include "tests/support/process/temp_dir.h"
 
 namespace assent::adapters::differential {
 namespace {

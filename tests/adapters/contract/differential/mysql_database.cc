@@ -8,7 +8,7 @@
 
 #include "tests/adapters/contract/differential/database.h"
 #include "tests/adapters/contract/server.h"
-#include "tests/support/servers_under_test.h"
+#include "tests/support/databases/servers_under_test.h"
 #include "tests/support/wait.h"
 
 namespace assent::adapters::differential {

@@ -9,7 +9,7 @@
 #include "base/concat.h"
 #include "tests/adapters/contract/differential/database.h"
 #include "tests/adapters/contract/server.h"
-#include "tests/support/postgres_server.h"
+#include "tests/support/databases/postgres_server.h"
 #include "tests/support/wait.h"
 
 namespace assent::adapters::differential {

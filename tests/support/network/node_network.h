@@ -1,0 +1,56 @@
+// A network of its own for each node of a group, in which single links can be cut: network
+// namespaces, joined by a bridge, with nft in each.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "base/status.h"
+#include "tests/support/cluster/assent_processes.h"
+
+namespace assent::test_support {
+
+// The namespaces go at destruction; what runs in them should have ended. Not thread-safe.
+class NodeNetwork {
+ public:
+  // UNAVAILABLE: this machine does not let us (no root, no namespaces, no nft); says which.
+  static Result<std::unique_ptr<NodeNetwork>> Make(int nodes);
+  ~NodeNetwork();
+  NodeNetwork(const NodeNetwork&) = delete;
+  NodeNetwork& operator=(const NodeNetwork&) = delete;
+
+  // Of nodes 1 to `nodes`. Whoever runs in none of them reaches them all, whatever is cut.
+  std::map<int, NodePlace> Places() const;
+  // Their addresses, for certificates: nodes insist on TLS where other machines could reach them.
+  std::vector<std::string> Hosts() const;
+
+  // Pulls the cable of a node, which then reaches nobody, and puts it back.
+  Status Unplug(int node);
+  Status Plug(int node);
+  // Drops whatever `from` sends to `to`, silently.
+  Status CutOneWay(int from, int to);
+  Status Cut(int one, int other);
+  // From the agents and clients, but not from the other nodes.
+  Status CutFromOutside(int node);
+  // The same, for new connections only.
+  Status CutNewFromOutside(int node);
+  // All that was cut; not what was unplugged.
+  Status Heal();
+
+ private:
+  explicit NodeNetwork(int nodes);
+  Status Build();
+  std::string Space(int node) const { return prefix_ + "n" + std::to_string(node); }
+  std::string Cable(int node) const { return prefix_ + "v" + std::to_string(node); }
+  // Runs a command in the node's network.
+  Argv In(int node, const Argv& command) const;
+  std::string Host(int node) const { return subnet_ + "." + std::to_string(10 + node); }
+
+  const int nodes_;
+  const std::string prefix_;  // Of all names; interfaces have at most 15 characters.
+  const std::string subnet_;
+};
+
+}  // namespace assent::test_support
