@@ -1,5 +1,5 @@
-// Where the router sends each call, on servers that only take notes. tests/system/replicas_test.cc
-// has real ones.
+// Where the router sends each call, on servers that only take notes.
+// tests/system/databases/replicas_test.cc has real ones.
 #include "participant-agent/server/database/replica_router.h"
 
 #include <gtest/gtest.h>

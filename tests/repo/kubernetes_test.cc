@@ -1,5 +1,5 @@
 // deploy/kubernetes: what Kubernetes publishes about its objects allows it, its parts fit together,
-// and its options are assentd's. tests/system/kubernetes_test.cc runs what stands there.
+// and its options are assentd's. tests/system/deployment/kubernetes_test.cc runs what stands there.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 #include <sysexits.h>

@@ -1,4 +1,4 @@
-// The messages are gRPC's own, as they came; tests/system/tls_test.cc provokes them.
+// The messages are gRPC's own, as they came; tests/system/api/tls_test.cc provokes them.
 #include "base/rpc/connect_hint.h"
 
 #include <gmock/gmock.h>
