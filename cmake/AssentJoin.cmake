@@ -13,11 +13,11 @@ set(ASSENT_APART
   tests/agent/recovery_scan_test.cc
   tests/agent/voter_seats_test.cc
   tests/bench/soak_judge.cc
-  tests/coordinator/group_voter_test.cc
-  tests/coordinator/inquiry_test.cc
-  tests/coordinator/resolution_test.cc
-  tests/coordinator/restore_test.cc
-  tests/coordinator/two_phase_test.cc
+  tests/coordinator/core/group_voter_test.cc
+  tests/coordinator/core/inquiry_test.cc
+  tests/coordinator/core/resolution_test.cc
+  tests/coordinator/core/restore_test.cc
+  tests/coordinator/core/two_phase_test.cc
   tests/ctl/certs/store_test.cc
   tests/examples/own_drivers_test.cc
   tests/testdata/released/af61e5c/programs/bank_transfer.cc
