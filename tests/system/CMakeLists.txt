@@ -197,7 +197,7 @@ if(ASSENT_GRPC)
     PROGRAMS ${programs})
   assent_test(NAME mysql_system_test LABEL mysql
     SOURCES databases/mysql_failover_test.cc databases/mysql_test.cc
-            ../adapters/mysql_relay.cc
+            ../adapters/mysql/mysql_relay.cc
     LIBS assent_system_fixture assent::test_support assent::client
     PROGRAMS ${programs})
 endif()

@@ -12,7 +12,7 @@ assent_test(NAME postgres_contract_test LABEL db default memory COST 35
   LIBS assent_adapter_contract assent_differential assent_differential_postgres PkgConfig::LIBPQXX
   SOURCES postgres_servers.cc)
 set(mysql_contract assent_adapter_contract assent_differential assent_differential_mysql)
-set(mysql_servers mysql_servers.cc ../mysql_app_session.cc)
+set(mysql_servers mysql_servers.cc ../mysql/mysql_app_session.cc)
 assent_test(NAME mariadb_contract_test LABEL db default memory COST 80
   LIBS ${mysql_contract} assent::mariadb_under_test SOURCES ${mysql_servers})
 assent_test(NAME mariadb11_contract_test LABEL mysql

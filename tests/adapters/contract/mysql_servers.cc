@@ -2,7 +2,7 @@
 #include <utility>
 
 #include "tests/adapters/contract/server.h"
-#include "tests/adapters/mysql_app_session.h"
+#include "tests/adapters/mysql/mysql_app_session.h"
 #include "tests/support/databases/servers_under_test.h"
 #include "tests/support/wait.h"
 

@@ -4,7 +4,7 @@
 
 #include <thread>
 
-#include "tests/adapters/mysql_relay.h"
+#include "tests/adapters/mysql/mysql_relay.h"
 #include "tests/support/databases/mysql_server.h"
 #include "tests/support/process/stop_point.h"
 #include "tests/system/system_fixture.h"
