@@ -12,7 +12,7 @@ set(ASSENT_APART
   tests/agent/journal_test.cc
   tests/agent/recovery_scan_test.cc
   tests/agent/voter_seats_test.cc
-  tests/bench/soak_judge.cc
+  tests/bench/log-src/soak_judge.cc
   tests/coordinator/core/group_voter_test.cc
   tests/coordinator/core/inquiry_test.cc
   tests/coordinator/core/resolution_test.cc

@@ -4,34 +4,40 @@ if(NOT TARGET assent::client)
 endif()
 pkg_check_modules(HTTPLIB REQUIRED IMPORTED_TARGET cpp-httplib)
 
-add_library(assent_bench_histogram STATIC histogram.cc)
+add_library(assent_bench_histogram STATIC measurement/histogram.cc)
 target_include_directories(assent_bench_histogram PUBLIC ${PROJECT_SOURCE_DIR})
 target_link_libraries(assent_bench_histogram PRIVATE assent::warnings)
 
 add_library(assent_bench_lib STATIC
-  agent_held_worker.cc isolation_workers.cc app_held_worker.cc one_writer.cc runner.cc counts.cc crew.cc distance.cc house.cc onlookers.cc plot.cc processor_time.cc
-  bare_log.cc bare_loop.cc bare_wire.cc checked_worker.cc raw_worker.cc recovery.cc relay.cc report.cc ledger_session.cc service_workers.cc sessions.cc transfer.cc worker.cc)
+  measurement/processor_time.cc
+  network/distance.cc network/bare_wire.cc network/relay.cc
+  transfer-src/runner.cc transfer-src/counts.cc transfer-src/crew.cc transfer-src/house.cc
+  transfer-src/onlookers.cc transfer-src/plot.cc transfer-src/bare_loop.cc transfer-src/recovery.cc
+  transfer-src/report.cc transfer-src/transfer.cc
+  workers/agent_held_worker.cc workers/isolation_workers.cc workers/app_held_worker.cc
+  workers/one_writer.cc workers/bare_log.cc workers/checked_worker.cc workers/raw_worker.cc
+  workers/ledger_session.cc workers/service_workers.cc workers/sessions.cc workers/worker.cc)
 target_include_directories(assent_bench_lib PUBLIC ${PROJECT_SOURCE_DIR})
 target_link_libraries(assent_bench_lib
   PUBLIC assent_bench_histogram assent::client assent::test_support
   PRIVATE assent::adapters assent::proto assent::test_scrape assent_test_paths PkgConfig::LIBPQ PkgConfig::HTTPLIB mysqlcppconn nlohmann_json::nlohmann_json Threads::Threads assent::warnings)
 
-add_executable(assent_bench bench_main.cc)
+add_executable(assent_bench transfer-src/bench_main.cc)
 set_target_properties(assent_bench PROPERTIES OUTPUT_NAME assent-bench)
 target_link_libraries(assent_bench PRIVATE assent_bench_lib assent::options assent::warnings)
 add_dependencies(assent_bench assentd assent_agent assentctl)
 
-add_executable(assent_distance distance_main.cc distance.cc relay.cc)
+add_executable(assent_distance network/distance_main.cc network/distance.cc network/relay.cc)
 set_target_properties(assent_distance PROPERTIES OUTPUT_NAME assent-distance)
 target_link_libraries(assent_distance PRIVATE assent::test_support assent::warnings)
 
 # What calls and links cost, without databases.
-add_library(assent_test_wire_agent STATIC wire_agent.cc)
+add_library(assent_test_wire_agent STATIC network/wire_agent.cc)
 add_library(assent::test_wire_agent ALIAS assent_test_wire_agent)
 target_include_directories(assent_test_wire_agent PUBLIC ${PROJECT_SOURCE_DIR})
 target_link_libraries(assent_test_wire_agent
   PUBLIC assent_bench_histogram assent::agent_server PRIVATE assent::warnings)
-add_executable(assent_wire_bench stored_keys.cc wire.cc wire_main.cc)
+add_executable(assent_wire_bench network/stored_keys.cc network/wire.cc network/wire_main.cc)
 set_target_properties(assent_wire_bench PROPERTIES OUTPUT_NAME assent-wire-bench)
 target_link_libraries(assent_wire_bench
   PRIVATE assent_bench_lib assent::test_wire_agent assent::coordinator_server assent::options assent::warnings)
@@ -47,23 +53,31 @@ protobuf_generate(TARGET assent_bench_proto LANGUAGE grpc IMPORT_DIRS ${CMAKE_CU
                   GENERATE_EXTENSIONS .grpc.pb.h .grpc.pb.cc
                   PLUGIN "protoc-gen-grpc=${ASSENT_GRPC_CPP_PLUGIN}")
 add_library(assent_log_bench_lib STATIC
-  disk_load.cc kv_load.cc log_driver.cc log_group.cc log_node.cc log_report.cc log_soak.cc
-  soak_judge.cc)
+  log-src/disk_load.cc log-src/kv_load.cc log-src/log_driver.cc log-src/log_group.cc
+  log-src/log_node.cc log-src/log_report.cc log-src/log_soak.cc log-src/soak_judge.cc)
 target_include_directories(assent_log_bench_lib PUBLIC ${PROJECT_SOURCE_DIR})
 target_link_libraries(assent_log_bench_lib
   PUBLIC assent_bench_histogram assent::txlog_replicated assent::txlog_etcd assent::test_support
   PRIVATE assent_bench_proto assent::etcd_proto nlohmann_json::nlohmann_json assent::warnings)
-add_executable(assent_log_bench log_main.cc)
+add_executable(assent_log_bench log-src/log_main.cc)
 set_target_properties(assent_log_bench PROPERTIES OUTPUT_NAME assent-log-bench)
 target_link_libraries(assent_log_bench PRIVATE assent_log_bench_lib assent::options assent::warnings)
 
-assent_test(NAME bench_report_test LABEL unit NOT_DEFAULT LIBS assent_bench_lib nlohmann_json::nlohmann_json
-  SOURCES bare_log_test.cc histogram_test.cc paired_ratio_test.cc plot_test.cc report_test.cc)
-assent_test(NAME bench_transfer_test LABEL db LIBS assent_bench_lib SOURCES transfer_test.cc
+assent_test(NAME bench_report_test LABEL unit NOT_DEFAULT
+  LIBS assent_bench_lib nlohmann_json::nlohmann_json
+  SOURCES workers/bare_log_test.cc
+          measurement/histogram_test.cc measurement/paired_ratio_test.cc
+          transfer-src/plot_test.cc transfer-src/report_test.cc)
+assent_test(NAME bench_transfer_test LABEL db
+  LIBS assent_bench_lib
+  SOURCES transfer-src/transfer_test.cc
   PROGRAMS assentd assent_agent assentctl)
-assent_test(NAME bench_distance_test LABEL unit NOT_DEFAULT LIBS assent_bench_lib SOURCES distance_test.cc)
-assent_test(NAME log_bench_test LABEL unit NOT_DEFAULT LIBS assent_log_bench_lib nlohmann_json::nlohmann_json
-  SOURCES log_bench_test.cc log_report_test.cc soak_judge_test.cc
+assent_test(NAME bench_distance_test LABEL unit NOT_DEFAULT
+  LIBS assent_bench_lib
+  SOURCES network/distance_test.cc)
+assent_test(NAME log_bench_test LABEL unit NOT_DEFAULT
+  LIBS assent_log_bench_lib nlohmann_json::nlohmann_json
+  SOURCES log-src/log_bench_test.cc log-src/log_report_test.cc log-src/soak_judge_test.cc
   PROGRAMS assent_log_bench)
 
 # The baseline and the receiver of tests/bench/outbox.

@@ -13,7 +13,7 @@
 #include "base/rpc/renewed_credentials.h"
 #include "client/assent.h"
 #include "ctl/connection.h"
-#include "tests/bench/wire_agent.h"
+#include "tests/bench/network/wire_agent.h"
 #include "tests/support/cluster/connect.h"
 #include "tests/support/cluster/leader.h"
 #include "tests/support/monitoring/scrape.h"

@@ -16,7 +16,7 @@ import (
 	"time"
 )
 
-const idsPerWorker = 1 << 32 // As kIdsPerWorker in tests/bench/crew.h.
+const idsPerWorker = 1 << 32 // As kIdsPerWorker in tests/bench/transfer-src/crew.h.
 
 // runner serves the harness, which alternates between /open and /work.
 type runner struct {

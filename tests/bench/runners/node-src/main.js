@@ -1,9 +1,9 @@
-// Serves the HTTP protocol of tests/bench/runner.h. ../node passes the arguments.
+// Serves the HTTP protocol of tests/bench/transfer-src/runner.h. ../node passes the arguments.
 const {createServer} = require('node:http');
 const {amountOf, Ledger} = require('./ledger.js');
 const {MODES} = require('./modes.js');
 
-const IDS_PER_WORKER = 2 ** 32;  // As kIdsPerWorker in tests/bench/crew.h.
+const IDS_PER_WORKER = 2 ** 32;  // As kIdsPerWorker in tests/bench/transfer-src/crew.h.
 
 const [, port, mode, coordinators, ...databases] = process.argv.slice(2);
 if (!Object.hasOwn(MODES, mode)) throw new Error(`the mode is ${mode}: pass one of ${Object.keys(MODES).join(', ')}`);

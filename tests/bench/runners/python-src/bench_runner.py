@@ -2,8 +2,8 @@
 
     bench_runner.py FOLDER PORT MODE COORDINATORS RESOURCE=AGENT=URL...
 
-The last URL is that of MariaDB or MySQL. It serves the HTTP protocol of tests/bench/runner.h.
-MODES lists the modes."""
+The last URL is that of MariaDB or MySQL. It serves the HTTP protocol of
+tests/bench/transfer-src/runner.h. MODES lists the modes."""
 import sys
 import time
 import traceback
@@ -17,7 +17,7 @@ from bench_django import DjangoMode
 from bench_plain import Batch, Execute, Own, PlainMode, Xa
 from bench_work import INSERT, UPDATE, Ledger, Mode, Work, Worker
 
-IDS_PER_WORKER = 1 << 32  # As kIdsPerWorker in tests/bench/crew.h.
+IDS_PER_WORKER = 1 << 32  # As kIdsPerWorker in tests/bench/transfer-src/crew.h.
 
 MODES: Dict[str, Callable[[str, List[Ledger]], Mode]] = {
     "xa": partial(PlainMode, Xa),
