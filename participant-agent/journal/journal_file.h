@@ -10,7 +10,7 @@
 
 #include "base/status.h"
 #include "participant-agent/journal/file_calls.h"
-#include "participant-agent/journal/forcer.h"
+#include "participant-agent/journal/fsync_worker.h"
 #include "participant-agent/journal/journal_store.h"
 
 namespace assent::agent {

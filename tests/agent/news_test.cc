@@ -1,4 +1,4 @@
-#include "participant-agent/core/news.h"
+#include "participant-agent/core/log_deduplicator.h"
 
 #include <gtest/gtest.h>
 

@@ -9,7 +9,7 @@
 #include "participant-agent/server/driver/coordinators.h"
 #include "participant-agent/server/driver/resources.h"
 #include "participant-agent/server/driver/timers.h"
-#include "participant-agent/server/state/voter_seats.h"
+#include "participant-agent/server/state/voter_table.h"
 
 namespace assent::agent {
 

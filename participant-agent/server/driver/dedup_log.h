@@ -6,7 +6,7 @@
 
 #include "base/clock.h"
 #include "base/log/log.h"
-#include "participant-agent/core/news.h"
+#include "participant-agent/core/log_deduplicator.h"
 
 namespace assent::agent {
 

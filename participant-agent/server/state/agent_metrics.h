@@ -17,7 +17,7 @@
 #include "base/metrics/page.h"
 #include "base/mutex.h"
 #include "participant-agent/journal/journal.h"
-#include "participant-agent/server/state/voter_seats.h"
+#include "participant-agent/server/state/voter_table.h"
 
 namespace assent::agent {
 

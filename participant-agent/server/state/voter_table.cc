@@ -1,4 +1,4 @@
-#include "participant-agent/server/state/voter_seats.h"
+#include "participant-agent/server/state/voter_table.h"
 
 #include <algorithm>
 #include <memory>

@@ -1,4 +1,4 @@
-#include "participant-agent/journal/forcer.h"
+#include "participant-agent/journal/fsync_worker.h"
 
 #include <unistd.h>
 

@@ -1,4 +1,4 @@
-#include "participant-agent/server/database/query_desk.h"
+#include "participant-agent/server/database/query_pool.h"
 
 #include <memory>
 #include <type_traits>

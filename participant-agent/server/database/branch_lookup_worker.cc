@@ -1,4 +1,4 @@
-#include "participant-agent/server/database/looker.h"
+#include "participant-agent/server/database/branch_lookup_worker.h"
 
 #include <utility>
 
