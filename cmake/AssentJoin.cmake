@@ -11,7 +11,7 @@ set(ASSENT_APART
   # Names that another file has, too.
   tests/agent/journal_test.cc
   tests/agent/recovery_scan_test.cc
-  tests/agent/voter_seats_test.cc
+  tests/agent/voter_table_test.cc
   tests/bench/log-src/soak_judge.cc
   tests/coordinator/core/group_voter_test.cc
   tests/coordinator/core/inquiry_test.cc

@@ -2,7 +2,7 @@
 assent_test(NAME agent_core_test LABEL unit unsanitized COST 35 LIBS assent::agent_core assent::agent_driver assent::agent_journal
   SOURCES abandoned_sessions_test.cc branch_rules_test.cc branch_test.cc cluster_binding_test.cc coordinator_list_test.cc coverage_test.cc
           journal_disk_test.cc journal_test.cc lock_watch_test.cc news_test.cc opened_gids_test.cc
-          recovery_scan_test.cc replica_choice_test.cc session_shares_test.cc voter_seats_test.cc)
+          recovery_scan_test.cc replica_choice_test.cc session_shares_test.cc voter_table_test.cc)
 
 if(ASSENT_GRPC)
   add_library(assent_agent_test_support STATIC fake_coordinator.cc fake_resource_manager.cc)
