@@ -17,6 +17,7 @@
 
 #include "base/acts/act.h"
 #include "base/types/access_report.h"
+#include "coordinator/core/audit_state.h"
 #include "coordinator/core/ended_transactions.h"
 #include "coordinator/core/group_records.h"
 #include "coordinator/core/key_archive.h"
@@ -24,7 +25,6 @@
 #include "coordinator/core/maintenance.h"
 #include "coordinator/core/named_locks.h"
 #include "coordinator/core/one_phase_outcomes.h"
-#include "coordinator/core/operator_acts.h"
 #include "coordinator/core/resource_catalog.h"
 #include "coordinator/core/resource_history.h"
 #include "coordinator/core/types.h"

@@ -6,7 +6,7 @@
 #include <functional>
 #include <unordered_map>
 
-#include "coordinator/core/transactions/attendance.h"
+#include "coordinator/core/transactions/client_liveness.h"
 #include "coordinator/server/state/node.h"
 #include "coordinator/server/transactions/live_transactions.h"
 

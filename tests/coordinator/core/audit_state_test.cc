@@ -1,5 +1,5 @@
 // What is kept of operators' acts, and what it leaves in force.
-#include "coordinator/core/operator_acts.h"
+#include "coordinator/core/audit_state.h"
 
 #include <gtest/gtest.h>
 

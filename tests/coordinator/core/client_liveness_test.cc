@@ -1,4 +1,4 @@
-#include "coordinator/core/transactions/attendance.h"
+#include "coordinator/core/transactions/client_liveness.h"
 
 #include <gmock/gmock.h>
 

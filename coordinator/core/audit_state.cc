@@ -1,4 +1,4 @@
-#include "coordinator/core/operator_acts.h"
+#include "coordinator/core/audit_state.h"
 
 #include <algorithm>
 #include <iterator>
