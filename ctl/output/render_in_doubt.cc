@@ -4,8 +4,8 @@
 
 #include "base/ids.h"
 #include "base/visible.h"
-#include "ctl/output/hand_sql.h"
 #include "ctl/output/json_text.h"
+#include "ctl/output/manual_sql.h"
 #include "ctl/output/render.h"
 #include "ctl/output/table.h"
 

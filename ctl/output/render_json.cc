@@ -1,5 +1,5 @@
-#include "ctl/output/hand_sql.h"
 #include "ctl/output/json_text.h"
+#include "ctl/output/manual_sql.h"
 #include "ctl/output/render.h"
 
 namespace assent::ctl {

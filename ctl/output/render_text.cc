@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "base/visible.h"
-#include "ctl/output/hand_sql.h"
+#include "ctl/output/manual_sql.h"
 #include "ctl/output/render.h"
 #include "ctl/output/render_timing.h"
 #include "ctl/output/table.h"

@@ -4,7 +4,7 @@
 #include <cctype>
 
 #include "base/ids.h"
-#include "ctl/output/hand_sql.h"
+#include "ctl/output/manual_sql.h"
 #include "ctl/output/render.h"
 #include "ctl/output/render_in_doubt.h"
 #include "ctl/transactions/resolve_command.h"

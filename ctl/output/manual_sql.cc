@@ -1,4 +1,4 @@
-#include "ctl/output/hand_sql.h"
+#include "ctl/output/manual_sql.h"
 
 #include <algorithm>
 #include <utility>
