@@ -160,7 +160,7 @@ TEST_F(ConsoleTest, ShowsAGroupAtWorkToTheKeyboardToo) {
 }
 
 TEST_F(ConsoleTest, ChartsShowCommitsFromBeforeThePageWasOpened) {
-  const AssentdProcess& follower = Others(Leader()).front();
+  const AssentdProcess& follower = *Others(Leader()).front();
   const auto await_new_sample = [&] {
     const auto since = steady_clock::now();
     return test_support::WaitUntil([&] {
