@@ -34,13 +34,16 @@ void Succession::Prepared(const std::string& gtid, const Gid& gid) {
   if (gtid.empty()) return;
   MutexLock lock(mutex_);
   if (uuid_.empty()) return;
+  ++changes_;
   prepared_.push_back({.gtid = gtid, .gid = gid});
   if (prepared_.size() > kPreparedMax) prepared_.pop_front();
 }
 
 void Succession::Executed(const ServerFacts& facts, const std::string& gtids) {
   MutexLock lock(mutex_);
-  if (uuid_ == facts.server_uuid && !gtids.empty()) executed_ = gtids;
+  if (uuid_ != facts.server_uuid || gtids.empty() || gtids == executed_) return;
+  ++changes_;
+  executed_ = gtids;
 }
 
 bool Succession::MayHaveReplica(Connection& connection) {
@@ -55,13 +58,16 @@ bool Succession::MayHaveReplica(Connection& connection) {
   return replicated_uuid_ == connection.facts().server_uuid;
 }
 
-std::variant<std::optional<std::string>, SqlError> Succession::WhyNot(Connection& connection) {
+std::variant<std::optional<std::string>, SqlError> Succession::WhyNot(Connection& connection,
+                                                                      int retries) {
   const std::string& here = connection.facts().server_uuid;
   std::string before, wanted;
   std::deque<PreparedGtid> prepared;
+  uint64_t changes = 0;
   {
     MutexLock lock(mutex_);
     if (uuid_ == here) return std::nullopt;
+    changes = changes_;
     before = uuid_;
     wanted = executed_;
     prepared = prepared_;
@@ -89,15 +95,18 @@ std::variant<std::optional<std::string>, SqlError> Succession::WhyNot(Connection
   }
   {
     MutexLock lock(mutex_);
-    if (uuid_ == before) {
+    if (changes_ == changes) {
+      ++changes_;
       if (!before.empty()) predecessors_.push_back(before);
       uuid_ = here;
       executed_ = std::move(executed);
       return std::nullopt;
     }
   }
-  // Another session has accepted a server meanwhile, which may be a different one.
-  return WhyNot(connection);
+  // Meanwhile another session has accepted a server, or has seen new transactions on the old one.
+  if (retries > 0) return WhyNot(connection, retries - 1);
+  return "the resource is now on " + here + ", but " + before +
+         " still commits transactions: stop the writes to the old server";
 }
 
 bool Succession::IsServer(const std::string& uuid) const {

@@ -35,8 +35,8 @@ class Succession {
 
   // Returns the reason, with the remedy, why the resource must not use the connected server.
   // Returns nullopt for the current server, and for the first server or a verified successor, which
-  // then becomes the current server.
-  std::variant<std::optional<std::string>, SqlError> WhyNot(Connection& connection)
+  // then becomes the current server. Repeats the check if other sessions invalidate it meanwhile.
+  std::variant<std::optional<std::string>, SqlError> WhyNot(Connection& connection, int retries = 3)
       EXCLUDES(mutex_);
 
   // Whether `uuid` is the current server, or no server is known yet.
@@ -57,7 +57,8 @@ class Succession {
   // The GTID set that a successor must have; empty if the server assigns no GTIDs.
   std::string executed_ GUARDED_BY(mutex_);
   std::deque<PreparedGtid> prepared_
-      GUARDED_BY(mutex_);  // Also required of a successor. Oldest first.
+      GUARDED_BY(mutex_);                    // Also required of a successor. Oldest first.
+  uint64_t changes_ GUARDED_BY(mutex_) = 0;  // Of the three members above.
   std::vector<std::string> predecessors_ GUARDED_BY(mutex_);
   std::string replicated_uuid_ GUARDED_BY(mutex_);  // The last server that was seen with a replica.
 };

@@ -304,6 +304,28 @@ TEST_P(MysqlFailover, ConcurrentSessionsDoNotAcceptDifferentServers) {
   EXPECT_THAT(finding->remedy, HasSubstr("which lacks"));
 }
 
+TEST_P(MysqlFailover, BranchPreparedDuringTheCheckIsRequiredOfTheSuccessor) {
+  if (GetParam().is_mariadb) GTEST_SKIP() << "MariaDB has no server_uuid";
+  auto armed = std::make_shared<std::atomic<bool>>(false);
+  address_ = std::make_unique<MysqlRelay>(old_->port(), [this, armed](const std::string& sql) {
+    if (sql.find("GTID_SUBTRACT('") != std::string::npos && armed->exchange(false)) {
+      address_->LeadTo(old_->port());
+      Prepare();
+    }
+    return sql;
+  });
+  agent_ = Agent();
+  EXPECT_EQ(Fatals(MustProbe(*agent_)), "");
+  Run(*old_, "UPDATE t SET n = 1");
+  ASSERT_TRUE(WaitUntil([&] { return N() == "1"; }));
+  Promote();
+  *armed = true;
+  const ProbeReport report = MustProbe(*agent_);
+  const Finding* finding = Find(report, "server_uuid");
+  ASSERT_TRUE(finding);
+  EXPECT_THAT(finding->remedy, HasSubstr("including the prepared"));
+}
+
 TEST_P(MysqlFailover, WithoutGtidsAPersonMustSay) {
   if (GetParam().is_mariadb) GTEST_SKIP() << "MariaDB always has them";
   EXPECT_EQ(Fatals(MustProbe(*agent_)), "");
