@@ -2,7 +2,8 @@
 
 /**
  * @typedef {{name: string, labels: Object<string, string>, value: number}} Series
- * @typedef {{at: number, node: string, series: Series[]}} Sample `at` is in milliseconds
+ * @typedef {{at: number, node: string, series: Series[], continues?: boolean}} Sample `at` is in
+ *   milliseconds; `continues` says that its counters are comparable with the previous sample's
  * @typedef {{count: number, quantile: function(number): number}} Distribution in seconds
  */
 
@@ -39,16 +40,17 @@ export class History {
   /** Another node, or one that has started again, counts from 0. @param {Sample} sample */
   add(sample) {
     const last = this.samples[this.samples.length - 1];
-    if (last && (last.node !== sample.node || total(sample) < total(last))) this.samples = [];
-    this.samples.push(sample);
+    const continues = Boolean(last) && last.node === sample.node && total(sample) >= total(last);
+    this.samples.push({ ...sample, continues });
     while (sample.at - this.samples[0].at > spanMs) this.samples.shift();
   }
 
   /** The newest sample, and the oldest that is at most `ms` older, or else its predecessor. */
   ends(ms, end = this.samples.length - 1) {
     const last = this.samples[end];
-    let first = Math.max(end - 1, 0);
-    while (first > 0 && last.at - this.samples[first - 1].at <= ms) --first;
+    let first = end;
+    const inReach = () => first === end || last.at - this.samples[first - 1].at <= ms;
+    while (first > 0 && this.samples[first].continues && inReach()) --first;
     return { first: this.samples[first], last };
   }
 

@@ -175,6 +175,10 @@ TEST_F(ConsoleTest, ChartsShowCommitsFromBeforeThePageWasOpened) {
   ASSERT_TRUE(await_new_sample());
   ASSERT_TRUE(await_new_sample());
   EndLoad();
+  // The commits remain visible although the next leader counts from 0.
+  AssentdProcess* leader = Leader();
+  leader->Kill9();
+  ASSERT_TRUE(leader->Start().ok());
   ASSERT_TRUE(OpenAt(follower));
   EXPECT_TRUE(Page().WaitFor(
       "[...document.querySelector('#rates polyline')?.points ?? []].some("
