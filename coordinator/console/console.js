@@ -402,7 +402,7 @@ const pause = (ms) =>
 async function loadHistory() {
   const asked = performance.now();
   for (const sample of (await ask('/console/history')) || []) {
-    history.add({ at: asked - sample.age_ms, node: sample.node, series: parse(sample.metrics) });
+    history.add({ at: asked - sample.age_ms, node: String(sample.node), series: parse(sample.metrics.text) });
   }
 }
 

@@ -5,8 +5,6 @@
 #include <string_view>
 #include <utility>
 
-#include <nlohmann/json.hpp>
-
 #include "assent/v1/admin_service.pb.h"
 #include "assent/v1/transaction_service.pb.h"
 #include "base/health/assess.h"
@@ -54,20 +52,8 @@ std::optional<ConsoleHistory::Sample> SampleLeader(ConsoleSurvey& survey) {
   AskedNode leader;
   const health::GroupState group = survey.AskGroup(0, &leader);
   const auto metrics = DrawnMetrics(leader);
-  if (!group.status || !metrics) return std::nullopt;
-  return ConsoleHistory::Sample{.node = group.status->node(), .metrics = metrics->text()};
-}
-
-// Has ages in place of times, because the browser's clock may differ.
-std::string HistoryJson(const ConsoleHistory& history) {
-  nlohmann::json samples = nlohmann::json::array();
-  for (const ConsoleHistory::Sample& sample : history.Samples()) {
-    const auto age = std::chrono::steady_clock::now() - sample.at;
-    samples.push_back({{"age_ms", age / std::chrono::milliseconds(1)},
-                       {"node", sample.node},
-                       {"metrics", sample.metrics}});
-  }
-  return samples.dump();
+  if (!group.members || !metrics) return std::nullopt;
+  return ConsoleHistory::Sample{.node = group.members->node(), .metrics = *metrics};
 }
 
 // Builds one JSON object.
@@ -91,6 +77,20 @@ class Object {
  private:
   std::string text_;
 };
+
+// Has ages in place of times, because the browser's clock may differ.
+std::string HistoryJson(const ConsoleHistory& history) {
+  std::string samples;
+  for (const ConsoleHistory::Sample& sample : history.Samples()) {
+    const auto age = std::chrono::steady_clock::now() - sample.at;
+    Object object;
+    object.AddJson("age_ms", std::to_string(age / std::chrono::milliseconds(1)));
+    object.AddJson("node", std::to_string(sample.node));
+    object.Add("metrics", sample.metrics);
+    samples += (samples.empty() ? "" : ",") + std::move(object).Text();
+  }
+  return "[" + samples + "]\n";
+}
 
 // Merges the replies of all groups. False if one is missing.
 template <typename Listing>

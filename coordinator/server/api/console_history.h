@@ -2,12 +2,13 @@
 #pragma once
 
 #include <chrono>
+#include <cstdint>
 #include <deque>
 #include <functional>
 #include <optional>
-#include <string>
 #include <thread>
 
+#include "assent/v1/admin_service.pb.h"
 #include "base/mutex.h"
 
 namespace assent::coordinator {
@@ -16,8 +17,8 @@ namespace assent::coordinator {
 class ConsoleHistory {
  public:
   struct Sample {
-    std::string node;     // The leader's id.
-    std::string metrics;  // In Prometheus' text format.
+    uint64_t node = 0;  // The leader's id.
+    v1::GetMetricsReply metrics;
     std::chrono::steady_clock::time_point at = std::chrono::steady_clock::now();
   };
   // Returns nullopt if no leader answers.
