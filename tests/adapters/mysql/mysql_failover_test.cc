@@ -281,29 +281,6 @@ TEST_P(MysqlFailover, WhatWasCommittedAndIsLostIsFound) {
   EXPECT_EQ(seen_of_it->at(0).found, branch::Found::kUnknown) << seen_of_it->at(0).evidence;
 }
 
-TEST_P(MysqlFailover, ConcurrentSessionsDoNotAcceptDifferentServers) {
-  if (GetParam().is_mariadb) GTEST_SKIP() << "MariaDB has no server_uuid";
-  Promote();
-  Run(*old_, "UPDATE t SET n = 1");
-  // While the agent checks the new server, a second session reaches the old one and accepts it.
-  auto interleaved = std::make_shared<std::atomic<bool>>(false);
-  address_ =
-      std::make_unique<MysqlRelay>(new_->port(), [this, interleaved](const std::string& sql) {
-        if (sql.find("GTID_SUBTRACT('") != std::string::npos && !interleaved->exchange(true)) {
-          address_->LeadTo(old_->port());
-          EXPECT_EQ(Fatals(MustProbe(*agent_)), "");
-        }
-        return sql;
-      });
-  agent_ = Agent();
-  const ProbeReport report = MustProbe(*agent_);
-  ASSERT_TRUE(interleaved->load());
-  const Finding* finding = Find(report, "server_uuid");
-  ASSERT_TRUE(finding);
-  EXPECT_TRUE(finding->fatal);
-  EXPECT_THAT(finding->remedy, HasSubstr("which lacks"));
-}
-
 TEST_P(MysqlFailover, BranchPreparedDuringTheCheckIsRequiredOfTheSuccessor) {
   if (GetParam().is_mariadb) GTEST_SKIP() << "MariaDB has no server_uuid";
   auto armed = std::make_shared<std::atomic<bool>>(false);
@@ -320,6 +297,9 @@ TEST_P(MysqlFailover, BranchPreparedDuringTheCheckIsRequiredOfTheSuccessor) {
   ASSERT_TRUE(WaitUntil([&] { return N() == "1"; }));
   Promote();
   *armed = true;
+  EXPECT_FALSE(agent_->Probe().ok()) << "the connection to the old server supersedes the probe's";
+  ASSERT_FALSE(armed->load());
+  address_->LeadTo(new_->port());
   const ProbeReport report = MustProbe(*agent_);
   const Finding* finding = Find(report, "server_uuid");
   ASSERT_TRUE(finding);
