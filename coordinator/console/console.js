@@ -6,6 +6,8 @@ import { byId, fillFacts, fillList, fillTable, say } from './tables.js';
 const everyMs = 1000;
 // The coordinator itself waits less long for the leader.
 const patienceMs = 1500;
+// The history is larger, and is requested only once.
+const historyTimeoutMs = 20000;
 // A branch that was told to commit so long ago is in doubt, and not just on its way.
 const inDoubtUs = 300000;
 // Over which time a number is an average.
@@ -380,9 +382,9 @@ function showSilence() {
 }
 
 /** The coordinator's reply; null if it does not answer. */
-async function ask(path) {
+async function ask(path, timeoutMs = patienceMs) {
   try {
-    const answer = await fetch(path, { signal: AbortSignal.timeout(patienceMs) });
+    const answer = await fetch(path, { signal: AbortSignal.timeout(timeoutMs) });
     return answer.ok ? await answer.json() : null;
   } catch {
     return null;
@@ -401,7 +403,7 @@ const pause = (ms) =>
 
 async function loadHistory() {
   const asked = performance.now();
-  for (const sample of (await ask('/console/history')) || []) {
+  for (const sample of (await ask('/console/history', historyTimeoutMs)) || []) {
     history.add({ at: asked - sample.age_ms, node: String(sample.node), series: parse(sample.metrics.text) });
   }
 }
