@@ -30,6 +30,21 @@ constexpr std::chrono::milliseconds kTick{25};
 constexpr std::chrono::milliseconds kLeaseMin{2000};
 constexpr std::chrono::milliseconds kHealthEvery{3000};
 constexpr int kTriesInALease = 4;
+
+// A request times out after a fraction of the lease, which a brief stall of etcd exceeds. There is
+// no pause between attempts, so a refused connection is still reported at once.
+template <typename Read>
+auto RetryAtStartup(const Read& read) {
+  constexpr int kAttemptsMax = 20;
+  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(10);
+  for (int attempt = 1;; ++attempt) {
+    auto result = read();
+    if (result.status().code() != Code::kUnavailable || attempt == kAttemptsMax ||
+        std::chrono::steady_clock::now() >= deadline) {
+      return result;
+    }
+  }
+}
 // How often the queue is looked into before what came goes to etcd: whoever handles it begins with
 // the first entry that an owner proposes, while the others are still being posted.
 constexpr int kLooksBeforeBatch = 8;
@@ -402,7 +417,8 @@ Result<std::unique_ptr<EtcdLog>> EtcdLog::Open(EtcdLogOptions options, Listener&
       std::min(options.client.request_timeout, options.lease / kTriesInALease);
   auto endpoints = etcd::Endpoints::Open(options.client);
   if (!endpoints.ok()) return endpoints.status();
-  Result<etcd::Identity> identity = etcd::ReadIdentity(**endpoints, options.prefix);
+  Result<etcd::Identity> identity =
+      RetryAtStartup([&] { return etcd::ReadIdentity(**endpoints, options.prefix); });
   if (!identity.ok()) {
     if (identity.status().code() != Code::kNotFound) return identity.status();
     return FailedPrecondition(identity.status().message());
@@ -418,7 +434,8 @@ Result<std::unique_ptr<EtcdLog>> EtcdLog::Open(EtcdLogOptions options, Listener&
                               identity->cluster_uuid + ", not " + options.cluster_uuid +
                               ": correct etcd_prefix or cluster_uuid");
   }
-  const Result<etcd::Lineage> lineage = etcd::CheckLineage(**endpoints, options.prefix);
+  const Result<etcd::Lineage> lineage =
+      RetryAtStartup([&] { return etcd::CheckLineage(**endpoints, options.prefix); });
   if (!lineage.ok()) return lineage.status();
   const uint64_t id = options.id != 0 ? options.id : DrawProcessId();
   auto impl =

@@ -14,7 +14,7 @@ std::string ForPeople(const Lineage& lineage) {
 // What the member that has just answered `done` says of its etcd. Status also tells how far etcd's
 // Raft has come, but since 3.4.42, 3.5.28 and 3.6.0 not to everybody, and behind a proxy to nobody:
 // every answer tells the rest.
-Lineage AskLineage(Endpoints& endpoints, const Done& done, const Lineage& before) {
+Result<Lineage> AskLineage(Endpoints& endpoints, const Done& done, const Lineage& before) {
   size_t which = 0;
   auto channel = endpoints.Current(&which);
   grpc::ClientContext context;
@@ -22,11 +22,17 @@ Lineage AskLineage(Endpoints& endpoints, const Done& done, const Lineage& before
   etcdserverpb::StatusResponse response;
   const grpc::Status status =
       etcdserverpb::Maintenance::NewStub(channel)->Status(&context, {}, &response);
+  // Unlike a refusal, a timeout must not skip the comparison of the Raft index.
+  if (status.error_code() == grpc::StatusCode::DEADLINE_EXCEEDED) {
+    endpoints.Failed(which);
+    return Unavailable("etcd at " + endpoints.address(which) +
+                       ": the Status request timed out: check its load, or raise etcd_lease_ms");
+  }
   // Where something stands between, it may be another one, which may be behind.
   if (status.ok() && response.header().member_id() == done.member) {
-    return {response.header().cluster_id(), response.raft_term(), response.raft_index()};
+    return Lineage{response.header().cluster_id(), response.raft_term(), response.raft_index()};
   }
-  return {done.cluster, done.raft_term, before.raft_index};
+  return Lineage{done.cluster, done.raft_term, before.raft_index};
 }
 
 Result<Lineage> Check(Endpoints& endpoints, const std::string& prefix, bool through_log) {
@@ -46,7 +52,9 @@ Result<Lineage> Check(Endpoints& endpoints, const std::string& prefix, bool thro
     }
     before = *noted;
   }
-  const Lineage now = AskLineage(endpoints, *done, before);
+  const Result<Lineage> asked = AskLineage(endpoints, *done, before);
+  if (!asked.ok()) return asked.status();
+  const Lineage& now = *asked;
   if (now.cluster_id == 0 || before.cluster_id == 0 || Continues(before, now)) return now;
   return FailedPrecondition(
       "the group under " + prefix + " was in " + ForPeople(before) + ", but is now in " +

@@ -84,6 +84,13 @@ class EtcdVersionsTest : public testing::Test {
       return token == etcd_.token() ? grpc::Status::OK : stale_token_;
     });
   }
+  void TimeOutNext(std::string_view name, int count) {
+    const auto left = std::make_shared<std::atomic<int>>(count);
+    etcd_.RefuseBy([name, left](std::string_view call, const std::string&) {
+      if (call != name || left->fetch_sub(1) <= 0) return grpc::Status::OK;
+      return grpc::Status(StatusCode::DEADLINE_EXCEEDED, "Deadline Exceeded");
+    });
+  }
 
   FakeEtcd etcd_;
   std::atomic<bool> status_wants_root_{true};
@@ -114,6 +121,22 @@ TEST_F(EtcdVersionsTest, AnOrdinaryUserIsEnoughWhereStatusWantsTheRoleRoot) {
   const Status refused = Open();
   EXPECT_EQ(refused.code(), Code::kFailedPrecondition);
   EXPECT_THAT(refused.message(), HasSubstr("etcd was restored from a snapshot"));
+}
+
+TEST_F(EtcdVersionsTest, StartupRetriesReadsThatTimeOut) {
+  Bootstrap();
+  TimeOutNext("Txn", 3);
+  ASSERT_NO_FATAL_FAILURE(Lead());
+  EXPECT_EQ(Propose("a"), ProposalResult::kDurable);
+}
+
+TEST_F(EtcdVersionsTest, StatusTimeoutDoesNotHideARestoredEtcd) {
+  Bootstrap();
+  ASSERT_NO_FATAL_FAILURE(Lead());
+  log_.reset();
+  etcd_.SetRaft(2, 5);  // The same term, and an earlier index.
+  TimeOutNext("Status", 3);
+  EXPECT_THAT(Open().message(), HasSubstr("etcd was restored from a snapshot"));
 }
 
 // Later ones only want a user.
