@@ -6,6 +6,7 @@
 #include <grpcpp/server_builder.h>
 #include <gtest/gtest.h>
 
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -31,9 +32,9 @@ class Fake final : public etcdserverpb::KV::Service, public etcdserverpb::Mainte
   }
   grpc::Status Status(grpc::ServerContext*, const etcdserverpb::StatusRequest*,
                       etcdserverpb::StatusResponse* response) override {
-    if (!tells) return {grpc::StatusCode::UNIMPLEMENTED, "a proxy"};
+    if (status_code != grpc::StatusCode::OK) return {status_code, "a proxy"};
     response->mutable_header()->set_cluster_id(now.cluster_id);
-    response->mutable_header()->set_member_id(tells_of);
+    response->mutable_header()->set_member_id(member_of_status(status_calls++));
     response->set_raft_term(now.raft_term);
     response->set_raft_index(now.raft_index);
     return grpc::Status::OK;
@@ -42,8 +43,10 @@ class Fake final : public etcdserverpb::KV::Service, public etcdserverpb::Mainte
   std::optional<std::string> noted = Text(Lineage{7, 3, 100});
   Lineage now{7, 3, 100};           // As Status tells.
   Lineage answers_from{7, 3, 100};  // As every answer does, but for the entry.
-  uint64_t tells_of = 1;            // Whose status.
-  bool tells = true;
+  // The member that serves the Status call with this number. Member 1 serves all reads.
+  std::function<uint64_t(int)> member_of_status = [](int) { return 1; };
+  int status_calls = 0;
+  grpc::StatusCode status_code = grpc::StatusCode::OK;
 };
 
 class LineageTest : public testing::Test {
@@ -88,7 +91,7 @@ TEST_F(LineageTest, WhatDoesNotContinueIsRefused) {
 
 // As behind a proxy that asks whom it likes.
 TEST_F(LineageTest, WhatAnotherMemberTellsOfItselfDoesNotCount) {
-  etcd_.tells_of = 2;
+  etcd_.member_of_status = [](int) { return 2; };
   etcd_.now = {7, 2, 40};
   EXPECT_TRUE(Check().ok());
   etcd_.answers_from.cluster_id = 8;
@@ -97,13 +100,47 @@ TEST_F(LineageTest, WhatAnotherMemberTellsOfItselfDoesNotCount) {
 
 // The entry that is known already is noted once more: it is at least that.
 TEST_F(LineageTest, WhereStatusTellsNothingTheAnswersCount) {
-  etcd_.tells = false;
+  etcd_.status_code = grpc::StatusCode::UNIMPLEMENTED;
   etcd_.answers_from.raft_term = 4;
   const auto found = Check();
   ASSERT_TRUE(found.ok()) << found.status().ToString();
   EXPECT_EQ(*found, (Lineage{7, 4, 100}));
   etcd_.answers_from.raft_term = 2;
   EXPECT_EQ(Check().status().code(), Code::kFailedPrecondition);
+}
+
+TEST_F(LineageTest, TransientStatusErrorDoesNotSkipTheIndex) {
+  using enum grpc::StatusCode;
+  etcd_.now = {7, 3, 99};
+  for (const auto code :
+       {CANCELLED, DEADLINE_EXCEEDED, INTERNAL, RESOURCE_EXHAUSTED, UNAUTHENTICATED, UNAVAILABLE}) {
+    etcd_.status_code = code;
+    EXPECT_EQ(Check().status().code(), Code::kUnavailable) << code;
+  }
+}
+
+TEST_F(LineageTest, RestoreIsDetectedBehindALoadBalancer) {
+  etcd_.member_of_status = [](int call) { return 3 - call % 3; };
+  EXPECT_TRUE(Check().ok());
+  etcd_.now = {7, 3, 99};
+  EXPECT_EQ(Check().status().code(), Code::kFailedPrecondition);
+}
+
+TEST_F(LineageTest, RecheckWithoutAnIndexKeepsTheRefusal) {
+  etcd_.member_of_status = [](int call) { return call == 0 ? 1 : 2; };
+  etcd_.now = {7, 3, 99};
+  EXPECT_THAT(Check().status().message(), HasSubstr("at Raft term 3, index 99"));
+}
+
+TEST_F(LineageTest, WarnsOnlyIfTheIndexIsNotCompared) {
+  const auto log_of_check = [this] {
+    testing::internal::CaptureStderr();
+    EXPECT_TRUE(Check().ok());
+    return testing::internal::GetCapturedStderr();
+  };
+  EXPECT_THAT(log_of_check(), testing::Not(HasSubstr("etcd_index_unchecked")));
+  etcd_.status_code = grpc::StatusCode::PERMISSION_DENIED;
+  EXPECT_THAT(log_of_check(), HasSubstr("etcd_index_unchecked"));
 }
 
 TEST_F(LineageTest, WhatSomebodyElseWroteIsNamed) {
