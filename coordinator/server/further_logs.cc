@@ -107,6 +107,7 @@ Result<std::unique_ptr<txlog::DecisionLog>> FurtherEtcdLogs::Open(const GroupSta
   }
   const std::string mark =
       log.prefix + "/made/" + std::to_string(start.incarnation) + "/" + std::to_string(start.group);
+  log.first_prefix = log.prefix;
   log.prefix = PrefixOf(log.prefix, start);
   if (!with.restored) {
     const Status made =

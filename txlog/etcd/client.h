@@ -43,7 +43,7 @@ class Client {
 
   // Where requests go now, for people.
   std::string endpoint() const;
-  const Endpoints& endpoints() const { return *endpoints_; }
+  Endpoints& endpoints() { return *endpoints_; }
 
  private:
   struct Call;

@@ -311,6 +311,10 @@ class EtcdLog::Impl {
   void Perform(etcd::Halt& action) {
     if (std::exchange(dead_, true)) return;
     LogError("log_died", {{"reason", action.why}});
+    if (action.damaged_group != 0) {
+      etcd::RecordLoss(client_->endpoints(), options_.prefix, action.damaged_group,
+                       options_.first_prefix.empty() ? options_.prefix : options_.first_prefix);
+    }
     if (!options_.on_death) std::abort();
     options_.on_death(DataLoss(action.why));
     AnswerDead();

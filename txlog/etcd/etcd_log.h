@@ -25,6 +25,8 @@ struct EtcdLogOptions {
   etcd::ClientOptions client;
   // Of the group's keys; BootstrapGroup (txlog/etcd/group.h) has made it.
   std::string prefix;
+  // In an additional group: the prefix of the cluster's first group, where a loss is recorded.
+  std::string first_prefix{};
   // Who we believe to be: a prefix of another cluster is refused.
   std::string cluster;
   // Checked too, unless empty.

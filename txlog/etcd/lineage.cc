@@ -1,11 +1,17 @@
 #include "txlog/etcd/lineage.h"
 
+#include <limits>
+
 #include "base/log/log.h"
 #include "etcd/rpc.grpc.pb.h"
 #include "txlog/etcd/ask.h"
 
 namespace assent::txlog::etcd {
 namespace {
+
+// Recorded after a detected loss. No etcd continues it, so earlier releases also refuse to start.
+constexpr uint64_t kHighest = std::numeric_limits<uint64_t>::max();
+constexpr Lineage kLossMark{kHighest, kHighest, kHighest};
 
 std::string ForPeople(const Lineage& lineage) {
   return "etcd cluster " + std::to_string(lineage.cluster_id) + " at Raft term " +
@@ -26,11 +32,10 @@ bool IsTransient(const grpc::Status& status) {
   }
 }
 
-// The lineage of `member`, with the Raft index, which only Status reports. UNAVAILABLE: a transient
-// error. NOT_FOUND: the index can't be read, because a proxy hides it or because etcd
-// (since 3.4.42, 3.5.28 and 3.6.0) refuses Status to this user.
-Result<Lineage> AskStatus(Endpoints& endpoints, uint64_t member) {
-  // A load balancer may send the request to another member, whose index may lag.
+// etcd's lineage after `read`, with the Raft index, which only Status reports. UNAVAILABLE: a
+// transient error. NOT_FOUND: a proxy hides the index, or this version of etcd requires the role
+// root for Status.
+Result<Lineage> AskStatus(Endpoints& endpoints, const Done& read, uint64_t recorded_index) {
   constexpr int kAttemptsMax = 64;
   size_t which = 0;
   const auto stub = etcdserverpb::Maintenance::NewStub(endpoints.Current(&which));
@@ -46,19 +51,25 @@ Result<Lineage> AskStatus(Endpoints& endpoints, uint64_t member) {
                          "): check etcd and any proxy; after a timeout, raise etcd_lease_ms");
     }
     if (!status.ok()) return NotFound("Status was refused: " + status.error_message());
-    if (response.header().member_id() == member) {
+    if (response.header().member_id() == read.member) {
       return Lineage{response.header().cluster_id(), response.raft_term(), response.raft_index()};
+    }
+    // A load balancer chose another member. That member may lag, so a low index proves nothing.
+    if (response.header().cluster_id() == read.cluster && response.raft_index() > recorded_index) {
+      return Lineage{read.cluster, read.raft_term, response.raft_index()};
     }
   }
   return NotFound("a proxy sends reads and Status to different members");
 }
 
 struct Comparison {
-  Lineage before;  // All 0 if the group has had no leader.
+  Lineage before;            // All 0 if the group has had no leader.
+  Revision recorded_at = 0;  // The revision that wrote `before`.
   Lineage now;
   Status index_read;  // If this is an error, `now` repeats the index of `before`.
 
   bool continues() const {
+    if (before == kLossMark) return false;
     return now.cluster_id == 0 || before.cluster_id == 0 || Continues(before, now);
   }
 };
@@ -80,19 +91,36 @@ Result<Comparison> ReadLineages(Endpoints& endpoints, const std::string& prefix,
     }
     before = *noted;
   }
-  const Result<Lineage> asked = AskStatus(endpoints, done->member);
+  const Result<Lineage> asked = AskStatus(endpoints, *done, before.raft_index);
   if (asked.status().code() == Code::kUnavailable) return asked.status();
   return Comparison{
       .before = before,
+      .recorded_at = done->ranges[0].empty() ? 0 : done->ranges[0][0].mod_revision,
       .now = asked.ok() ? *asked : Lineage{done->cluster, done->raft_term, before.raft_index},
       .index_read = asked.status()};
 }
 
+Compare Unchanged(const std::string& key, Revision revision) {
+  return {.key = key, .what = Compare::What::kModRevision, .revision = revision};
+}
+
+// Sends a request that is needed to record a loss.
+Result<Done> AskOrLog(Endpoints& endpoints, const Txn& txn) {
+  constexpr int kAttemptsMax = 5;
+  Result<Done> done = Ask(endpoints, txn);
+  for (int attempt = 1; !done.ok() && attempt < kAttemptsMax; ++attempt) done = Ask(endpoints, txn);
+  if (!done.ok()) LogError("etcd_loss_not_recorded", {{"reason", done.status().message()}});
+  return done;
+}
+
 Status RestoredError(const std::string& prefix, const Comparison& found) {
+  const std::string finding =
+      found.before == kLossMark
+          ? "was marked as damaged by a coordinator: keys were deleted, or "
+          : "was in " + ForPeople(found.before) + ", but is now in " + ForPeople(found.now) + ": ";
   return FailedPrecondition(
-      "the group under " + prefix + " was in " + ForPeople(found.before) + ", but is now in " +
-      ForPeople(found.now) +
-      ": etcd was restored from a snapshot and may have lost decisions that databases have already "
+      "the group under " + prefix + " " + finding +
+      "etcd was restored from a snapshot and may have lost decisions that databases have already "
       "applied. Restore an assentctl backup under another etcd_prefix (assentd --restore). "
       "Continuing is safe only if all coordinators were stopped before that snapshot was taken; in "
       "that case run: etcdctl del " +
@@ -109,16 +137,41 @@ Result<Lineage> CheckLineage(Endpoints& endpoints, const std::string& prefix) {
     const Comparison first = *found;
     found = ReadLineages(endpoints, prefix, /*through_log=*/true);
     if (!found.ok()) return found.status();
-    if (!found->continues()) return RestoredError(prefix, *found);
-    // Only another index can overrule one that was too low.
-    if (first.now.raft_index < first.before.raft_index && !found->index_read.ok()) {
-      return RestoredError(prefix, first);
+    // The recheck has itself added an entry, so only a higher index overrules a low one.
+    const bool index_low = first.now.raft_index < first.before.raft_index &&
+                           found->now.raft_index <= found->before.raft_index;
+    const bool confirmed = !found->continues() || (index_low && found->index_read.ok());
+    // A wrong cluster id stays wrong, but the index would catch up while a supervisor restarts this
+    // process.
+    if (confirmed && found->before.cluster_id == found->now.cluster_id) {
+      const std::string key = Layout(prefix).lineage();
+      (void)AskOrLog(endpoints, {.compares = {Unchanged(key, found->recorded_at)},
+                                 .then = {Put{key, Text(kLossMark)}}});
     }
+    if (index_low) return RestoredError(prefix, first);
+    if (!found->continues()) return RestoredError(prefix, *found);
   }
   if (!found->index_read.ok()) {
     LogWarning("etcd_index_unchecked", {{"reason", found->index_read.message()}});
+  } else if (found->before.cluster_id != 0 && found->before.raft_index == 0) {
+    LogWarning("etcd_index_unchecked", {{"reason", "the last leader recorded no index"}});
   }
   return found->now;
+}
+
+void RecordLoss(Endpoints& endpoints, const std::string& prefix, Revision group,
+                const std::string& first_prefix) {
+  const Layout first(first_prefix);
+  const Result<Done> read = AskOrLog(endpoints, {.then = {Range{first.identity()}}});
+  if (!read.ok() || read->ranges.empty() || read->ranges[0].empty()) return;
+  const KeyValue& identity = read->ranges[0][0];
+  // A campaign would overwrite the mark. A new revision of the identity makes campaigns fail and
+  // standbys exit. The leader exits once it has lost its key.
+  (void)AskOrLog(endpoints,
+                 {.compares = {Unchanged(Layout(prefix).identity(), group),
+                               Unchanged(identity.key, identity.mod_revision)},
+                  .then = {Put{first.lineage(), Text(kLossMark)}, Put{identity.key, identity.value},
+                           Delete{first.leader(), {}}}});
 }
 
 }  // namespace assent::txlog::etcd

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "base/status.h"
+#include "txlog/etcd/core/kv.h"
 #include "txlog/etcd/core/layout.h"
 #include "txlog/etcd/endpoints.h"
 
@@ -14,8 +15,15 @@ namespace assent::txlog::etcd {
 // Blocking.
 //
 // FAILED_PRECONDITION: etcd was restored from a snapshot of its own, or the keys were copied here
-// from another one; the message says what to do. UNAVAILABLE: etcd does not answer. Others: etcd's
-// words.
+// from another one; the message says what to do. The refusal lasts until an operator deletes the
+// key. UNAVAILABLE: etcd does not answer. Other errors are etcd's own.
 Result<Lineage> CheckLineage(Endpoints& endpoints, const std::string& prefix);
+
+// Records that the group under `prefix` has lost data, which a restarted process could not detect
+// again. This stops the processes of the cluster's first group, under `first_prefix`, and makes
+// its CheckLineage fail. Nothing is written unless `group` is still the revision of the identity
+// under `prefix`. Blocking. A failure is logged.
+void RecordLoss(Endpoints& endpoints, const std::string& prefix, Revision group,
+                const std::string& first_prefix);
 
 }  // namespace assent::txlog::etcd

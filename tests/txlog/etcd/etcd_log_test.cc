@@ -84,6 +84,14 @@ class EtcdLogTest : public testing::Test {
     if (log.ok()) process->log = std::move(*log);
     return process;
   }
+  static void OpenReportingDeath(EtcdLogOptions options, Process& process,
+                                 std::promise<Status>& died) {
+    options.on_death = [&died](const Status& why) { died.set_value(why); };
+    auto log = EtcdLog::Open(std::move(options), process.listener);
+    ASSERT_TRUE(log.ok()) << log.status().ToString();
+    process.log = std::move(*log);
+  }
+
   static bool WaitReady(Process& process) {
     return process.listener.Wait([](const auto& seen) { return seen.ready; });
   }
@@ -455,11 +463,14 @@ TEST_F(EtcdLogTest, NoProcessStartsOnAnEtcdThatWasRestored) {
   for (const char* token : {EtcdServers::kToken, "another"}) {
     done = servers_->RestoreSnapshot(file, token);
     ASSERT_TRUE(done.ok()) << done.ToString();
-    ContractListener listener;
-    const Status s = EtcdLog::Open(Options(), listener).status();
-    EXPECT_EQ(s.code(), Code::kFailedPrecondition) << token;
-    EXPECT_THAT(s.message(), HasSubstr("etcd was restored from a snapshot"));
-    EXPECT_THAT(s.message(), HasSubstr("etcdctl del " + key));
+    // A supervisor restarts the process, and each attempt advances etcd's Raft index.
+    for (int attempt = 0; attempt < 50; ++attempt) {
+      ContractListener listener;
+      const Status s = EtcdLog::Open(Options(), listener).status();
+      ASSERT_EQ(s.code(), Code::kFailedPrecondition) << token << ", attempt " << attempt;
+      EXPECT_THAT(s.message(), HasSubstr("etcd was restored from a snapshot"));
+      EXPECT_THAT(s.message(), HasSubstr("etcdctl del " + key));
+    }
   }
   // Whoever knows that nothing was lost.
   ASSERT_TRUE(servers_->Ctl({"del", key}).ok());
@@ -480,16 +491,9 @@ TEST_F(EtcdLogTest, AProcessThatRunsSeesWhatARestoredEtcdHasForgotten) {
   const std::string file = dir.File("snapshot");
   Process leader, standby;
   std::promise<Status> leader_died, standby_died;
-  const auto open = [&](Process& process, std::promise<Status>& died) {
-    EtcdLogOptions options = Options();
-    options.on_death = [&](const Status& why) { died.set_value(why); };
-    auto log = EtcdLog::Open(std::move(options), process.listener);
-    ASSERT_TRUE(log.ok()) << log.status().ToString();
-    process.log = std::move(*log);
-  };
-  open(leader, leader_died);
+  OpenReportingDeath(Options(), leader, leader_died);
   ASSERT_TRUE(WaitReady(leader));
-  open(standby, standby_died);
+  OpenReportingDeath(Options(), standby, standby_died);
   EXPECT_EQ(Propose(leader, "kept"), ProposalResult::kDurable);
   Status done = servers_->SaveSnapshot(file);
   ASSERT_TRUE(done.ok()) << done.ToString();
@@ -499,13 +503,52 @@ TEST_F(EtcdLogTest, AProcessThatRunsSeesWhatARestoredEtcdHasForgotten) {
   ASSERT_TRUE(done.ok()) << done.ToString();
   // Its reign is in that snapshot too, so that it may go on until it writes.
   EXPECT_NE(Propose(leader, "after"), ProposalResult::kDurable);
+  std::string reasons;
   for (auto* died : {&leader_died, &standby_died}) {
     auto why = died->get_future();
     ASSERT_EQ(why.wait_for(test_support::kHangTimeout), std::future_status::ready);
     const Status s = why.get();
     EXPECT_EQ(s.code(), Code::kDataLoss);
-    EXPECT_THAT(s.message(), HasSubstr("etcd revision decreased from"));
+    reasons += s.message();
   }
+  // The first process that confirms the loss stops the other.
+  EXPECT_THAT(reasons, HasSubstr("etcd revision decreased from"));
+  ContractListener restarted;
+  EXPECT_THAT(EtcdLog::Open(Options(), restarted).status().message(),
+              HasSubstr("marked as damaged"));
+}
+
+TEST_F(EtcdLogTest, LossInAnAdditionalGroupStopsTheFirstGroup) {
+  lease_ = seconds(8);  // The test may have to wait for as long.
+  Up();
+  if (servers_ == nullptr) return;
+  Bootstrap();
+  EtcdLogOptions additional = Options();
+  additional.first_prefix = kPrefix;
+  additional.prefix += "/further/1/1";
+  ASSERT_TRUE(etcd::BootstrapGroup(client_, additional.prefix, kIdentity, "first").ok());
+  std::promise<Status> leader_died, standby_died, damaged_died;
+  Process leader, standby, damaged;
+  ASSERT_NO_FATAL_FAILURE(OpenReportingDeath(Options(), leader, leader_died));
+  ASSERT_TRUE(WaitReady(leader));
+  ASSERT_NO_FATAL_FAILURE(OpenReportingDeath(Options(), standby, standby_died));
+  ASSERT_TRUE(standby.listener.Wait([](const auto& seen) { return !seen.Records().empty(); }));
+  ASSERT_NO_FATAL_FAILURE(OpenReportingDeath(additional, damaged, damaged_died));
+  ASSERT_TRUE(ProposeUntilDurable(damaged, "lost"));
+
+  // The remaining batches form a valid log, and etcd's revision and index continue.
+  const etcd::Layout layout(additional.prefix);
+  ASSERT_TRUE(servers_->Ctl({"del", layout.Log(3), layout.log_end()}).ok());
+  EXPECT_NE(Propose(damaged, "after"), ProposalResult::kDurable);
+  for (auto* died : {&damaged_died, &standby_died, &leader_died}) {
+    ASSERT_EQ(died->get_future().wait_for(test_support::kHangTimeout), std::future_status::ready);
+  }
+  ContractListener restarted;
+  EXPECT_THAT(EtcdLog::Open(Options(), restarted).status().message(),
+              HasSubstr("marked as damaged"));
+
+  ASSERT_TRUE(servers_->Ctl({"del", etcd::Layout(kPrefix).lineage()}).ok());
+  EXPECT_TRUE(ProposeUntilDurable(*Open(), "accepted"));
 }
 
 TEST_F(EtcdLogTest, WithoutTlsNoProxyIsAskedForTheWay) {

@@ -126,6 +126,23 @@ TEST_F(LineageTest, RestoreIsDetectedBehindALoadBalancer) {
   EXPECT_EQ(Check().status().code(), Code::kFailedPrecondition);
 }
 
+TEST_F(LineageTest, HigherIndexOfAnyMemberIsEnough) {
+  etcd_.member_of_status = [](int) { return 2; };
+  etcd_.now = {7, 9, 101};  // An isolated member may have raised its term.
+  const auto found = Check();
+  ASSERT_TRUE(found.ok()) << found.status().ToString();
+  EXPECT_EQ(*found, (Lineage{7, 3, 101}));
+  EXPECT_EQ(etcd_.status_calls, 1);
+}
+
+TEST_F(LineageTest, EntryOfTheRecheckDoesNotHideARestore) {
+  etcd_.member_of_status = [this](int call) {
+    etcd_.now.raft_index = call == 0 ? 99 : 100;
+    return 1;
+  };
+  EXPECT_EQ(Check().status().code(), Code::kFailedPrecondition);
+}
+
 TEST_F(LineageTest, RecheckWithoutAnIndexKeepsTheRefusal) {
   etcd_.member_of_status = [](int call) { return call == 0 ? 1 : 2; };
   etcd_.now = {7, 3, 99};
@@ -140,6 +157,9 @@ TEST_F(LineageTest, WarnsOnlyIfTheIndexIsNotCompared) {
   };
   EXPECT_THAT(log_of_check(), testing::Not(HasSubstr("etcd_index_unchecked")));
   etcd_.status_code = grpc::StatusCode::PERMISSION_DENIED;
+  EXPECT_THAT(log_of_check(), HasSubstr("etcd_index_unchecked"));
+  etcd_.status_code = grpc::StatusCode::OK;
+  etcd_.noted = Text(Lineage{7, 3, 0});
   EXPECT_THAT(log_of_check(), HasSubstr("etcd_index_unchecked"));
 }
 

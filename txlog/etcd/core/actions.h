@@ -92,6 +92,8 @@ struct HealthProblem {
 // Terminate the process; `why` is for the operator.
 struct Halt {
   std::string why;
+  // If the group still exists but has lost data: the revision of its identity key. Otherwise 0.
+  Revision damaged_group = 0;
 };
 
 using Action =

@@ -86,10 +86,13 @@ std::string Member::DescribeDataLoss(const Done& head) const {
   return "";
 }
 
-void Member::HaltIfConfirmed(std::string why) {
+void Member::HaltIfConfirmed(std::string why, const Done& head) {
   if (!doubt_) doubt_ = SuspectedLoss{.since = now_};
   if (doubt_->times++ >= kLossConfirmations && now_ - doubt_->since >= options_.lease) {
-    return Break(std::move(why));
+    const std::vector<KeyValue>& identity = head.ranges[0];
+    const bool same_group = !identity.empty() && identity[0].value == identity_ &&
+                            identity[0].mod_revision == identity_made_;
+    return Break(std::move(why), same_group ? identity_made_ : 0);
   }
   Tell({"reading etcd again to confirm: " + why, {}});
   StartLoad(true);
@@ -101,7 +104,7 @@ void Member::HeadRead(Done& done) {
     if (range.size() > 1) return Break("unexpected response from etcd to a read");
   }
   if (std::string lost = DescribeDataLoss(done); !lost.empty())
-    return HaltIfConfirmed(std::move(lost));
+    return HaltIfConfirmed(std::move(lost), done);
   doubt_.reset();
   const KeyValue& identity = done.ranges[0][0];
   identity_ = identity.value;
@@ -174,9 +177,10 @@ void Member::LogRead(Done& done) {
   if (joins && !Joins(done.ranges[0])) {
     return Break(
         "entry " + std::to_string(applied_.index) + " was applied here, but " +
-        layout_.Log(applied_.slot) +
-        " in etcd does not contain it: another client deleted or replaced the key, or etcd was "
-        "restored from an older copy. The group is damaged: restore it from a backup");
+            layout_.Log(applied_.slot) +
+            " in etcd does not contain it: another client deleted or replaced the key, or etcd was "
+            "restored from an older copy. The group is damaged: restore it from a backup",
+        identity_made_);
   }
   for (const KeyValue& one : done.ranges[0]) {
     if (joins && &one == &done.ranges[0].front()) continue;

@@ -69,9 +69,9 @@ void Member::Advance() {
   }
 }
 
-void Member::Break(std::string why) {
+void Member::Break(std::string why, Revision damaged_group) {
   broken_ = true;
-  Do(Halt{std::move(why)});
+  Do(Halt{std::move(why), damaged_group});
 }
 
 void Member::Tell(HealthProblem trouble) {

@@ -156,7 +156,7 @@ class Member {
   void On(WatchEnded& event);
 
   void Do(Action action) { actions_.push_back(std::move(action)); }
-  void Break(std::string why);
+  void Break(std::string why, Revision damaged_group = 0);
   void Tell(HealthProblem trouble);
   uint64_t Send(Request request, Txn txn);
   bool Due(const Retry& retry) const { return now_ >= retry.at; }
@@ -176,7 +176,7 @@ class Member {
   void LoadAnswered(Kind kind, Outcome& outcome);
   void HeadRead(Done& done);
   std::string DescribeDataLoss(const Done& head) const;
-  void HaltIfConfirmed(std::string why);
+  void HaltIfConfirmed(std::string why, const Done& head);
   void ChunkRead(Done& done);
   void LogRead(Done& done);
   void PageRead(uint64_t bytes);
