@@ -134,6 +134,9 @@ struct StageSnapshotChunk {
 // the operator.
 struct Halt {
   std::string why;
+  // The leader lacks an entry that is committed here. The node must not restart: it would no longer
+  // know its commit index, and would truncate the entry.
+  bool diverged = false;
 };
 
 using Action = std::variant<SaveHardState, WriteEntries, InstallFromStaged, Send, Apply,

@@ -24,10 +24,10 @@ std::vector<Action> Raft::Core::Step(Event event) {
   return std::move(actions_);
 }
 
-void Raft::Core::Break(std::string why) {
+void Raft::Core::Break(std::string why, bool diverged) {
   if (broken_) return;
   broken_ = true;
-  Do(Halt{std::move(why)});
+  Do(Halt{std::move(why), diverged});
 }
 
 // ---- Startup ----------------------------------------------------------------------------------

@@ -78,7 +78,7 @@ class Raft::Core {
   void On(Applied& event);
 
   void Do(Action action) { actions_.push_back(std::move(action)); }
-  void Break(std::string why);
+  void Break(std::string why, bool diverged = false);
   // Sends once the hard state and the log up to `log_index` are fsynced.
   void SendTo(NodeId to, Body body, Index log_index = 0);
   void SetHardState(HardState state);
@@ -137,6 +137,7 @@ class Raft::Core {
   // ---- follower.cc ----
   bool HasRoom() const;
   void FollowLeader(NodeId leader);
+  void CheckAgainstCommitted(Index index, Term term);
   void Refuse(const Message& message, const AppendEntries& body);
   void Handle(const Message& message, AppendEntries& body);
   void Handle(const Message& message, const Heartbeat& body);

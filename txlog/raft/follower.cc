@@ -35,6 +35,16 @@ void Raft::Core::Refuse(const Message& message, const AppendEntries& body) {
   SendTo(message.from, reply);
 }
 
+// Raft guarantees that the logs match up to the commit index, unless nodes have lost fsynced data.
+void Raft::Core::CheckAgainstCommitted(Index index, Term term) {
+  if (index == 0 || index > commit_) return;
+  const std::optional<Term> local = log_.TermAt(index);
+  if (!local || *local == term) return;
+  Break("the leader's entry " + std::to_string(index) + " has term " + std::to_string(term) +
+            ", but the locally committed entry has term " + std::to_string(*local),
+        /*diverged=*/true);
+}
+
 void Raft::Core::Handle(const Message& message, AppendEntries& body) {
   std::vector<Entry>& entries = body.entries;
   for (size_t i = 0; i < entries.size(); ++i) {
@@ -45,13 +55,9 @@ void Raft::Core::Handle(const Message& message, AppendEntries& body) {
   AppendReply reply{.success = true, .prev_index = body.prev_index};
   reply.match = body.prev_index + entries.size();
 
-  // Raft guarantees that the logs match up to the commit index.
-  if (body.prev_index == commit_ && log_.TermAt(commit_) &&
-      *log_.TermAt(commit_) != body.prev_term && body.prev_index > 0) {
-    return Break("the leader's entry " + std::to_string(commit_) + " has term " +
-                 std::to_string(body.prev_term) + ", but the locally committed entry has term " +
-                 std::to_string(*log_.TermAt(commit_)));
-  }
+  CheckAgainstCommitted(body.prev_index, body.prev_term);
+  for (const Entry& entry : entries) CheckAgainstCommitted(entry.index, entry.term);
+  if (broken_) return;
   if (body.prev_index >= commit_ && log_.TermAt(body.prev_index) != body.prev_term &&
       !(MutantOn(Mutant::kRaftPrevNotChecked) && body.prev_index <= log_.last_index())) {
     return Refuse(message, body);

@@ -10,6 +10,7 @@
 #include "base/random.h"
 #include "txlog/replicated/members.h"
 #include "txlog/replicated/wire.h"
+#include "txlog/storage/files.h"
 #include "txlog/storage/posix_disk.h"
 
 namespace assent::txlog {
@@ -40,6 +41,13 @@ raft::Options CoreOptions(const ReplicatedLogOptions& options) {
 }
 
 Status NotLeading() { return Unavailable("this node is not the leader"); }
+
+Status Diverged(const std::string& directory, const std::string& detail) {
+  return DataLoss("the log in " + directory + " holds committed entries that the leader lacks (" +
+                  detail +
+                  "): other nodes have lost data, for example through a disk snapshot. Keep this "
+                  "directory, and see \"Diverged logs\" in docs/operations/cluster.md");
+}
 
 Status ToStatus(raft::MembershipAnswer answer, const MembershipChange& change) {
   const std::string member = "member " + std::to_string(change.member.id);
@@ -120,6 +128,8 @@ Result<std::unique_ptr<ReplicatedEngine>> ReplicatedEngine::Open(
 }
 
 Status ReplicatedEngine::Recover(Executor& spares) {
+  const std::string diverged = options_.directory + "/" + std::string(kDivergedFile);
+  if (disk_.Open(diverged).ok()) return Diverged(options_.directory, "recorded in " + diverged);
   LogStoreOptions store_options{.directory = options_.directory,
                                 .cluster = options_.cluster,
                                 .node_id = options_.node_id,
@@ -432,6 +442,12 @@ void ReplicatedEngine::Perform(raft::ReadEntries& action) { after_writes_.emplac
 void ReplicatedEngine::Perform(raft::Compact& action) { after_writes_.emplace_back(action); }
 
 void ReplicatedEngine::Perform(raft::Halt& action) {
+  if (action.diverged) {
+    const Status recorded =
+        ReplaceFile(disk_, options_.directory, std::string(kDivergedFile), {action.why, "\n"});
+    if (!recorded.ok()) action.why += "; do not restart this node: " + recorded.message();
+    return Die(Diverged(options_.directory, action.why));
+  }
   Die(Internal("the log in " + options_.directory + " cannot continue: " + action.why));
 }
 

@@ -15,6 +15,8 @@ namespace assent::txlog {
 inline constexpr std::string_view kNodeFile = "node";
 inline constexpr std::string_view kHardStateFile = "hard_state";
 inline constexpr std::string_view kForcedFile = "forced";
+// If this file exists, the node does not start. See raft::Halt::diverged.
+inline constexpr std::string_view kDivergedFile = "diverged";
 // Made ahead for the next roll-over, and made in haste when the former was not ready.
 inline constexpr std::string_view kSpareFile = "segment.spare";
 inline constexpr std::string_view kFreshFile = "segment.fresh";
