@@ -77,13 +77,13 @@ Status NotLeading() { return Unavailable("this process is not the leader"); }
 // Performs what the core says; no rule of the protocol lives here.
 class EtcdLog::Impl {
  public:
-  Impl(EtcdLogOptions options, etcd::Identity identity, const etcd::Lineage& lineage, uint64_t id,
-       Listener& listener)
+  Impl(EtcdLogOptions options, etcd::Identity identity, etcd::Revision identity_revision,
+       const etcd::Lineage& lineage, uint64_t id, Listener& listener)
       : options_(std::move(options)),
         identity_(std::move(identity)),
         id_(id),
         listener_(listener),
-        member_(CoreOptions(options_, identity_, lineage, id)),
+        member_(CoreOptions(options_, identity_, identity_revision, lineage, id)),
         presence_(options_.prefix, {id, options_.address},
                   [this](const etcd::SendTxn& request) { client_->Send(request); }) {}
 
@@ -149,10 +149,12 @@ class EtcdLog::Impl {
   };
 
   static etcd::Options CoreOptions(const EtcdLogOptions& options, const etcd::Identity& identity,
-                                   const etcd::Lineage& lineage, uint64_t id) {
+                                   etcd::Revision identity_revision, const etcd::Lineage& lineage,
+                                   uint64_t id) {
     etcd::Options core;
     core.prefix = options.prefix;
     core.identity = identity;
+    core.identity_revision = identity_revision;
     core.owner = id;
     core.address = options.address;
     if (lineage.cluster_id != 0) core.lineage = etcd::Text(lineage);
@@ -421,8 +423,10 @@ Result<std::unique_ptr<EtcdLog>> EtcdLog::Open(EtcdLogOptions options, Listener&
       std::min(options.client.request_timeout, options.lease / kTriesInALease);
   auto endpoints = etcd::Endpoints::Open(options.client);
   if (!endpoints.ok()) return endpoints.status();
-  Result<etcd::Identity> identity =
-      RetryAtStartup([&] { return etcd::ReadIdentity(**endpoints, options.prefix); });
+  // Read before the lineage, so that the core notices a RecordLoss that follows the check.
+  etcd::Revision identity_revision = 0;
+  Result<etcd::Identity> identity = RetryAtStartup(
+      [&] { return etcd::ReadIdentity(**endpoints, options.prefix, &identity_revision); });
   if (!identity.ok()) {
     if (identity.status().code() != Code::kNotFound) return identity.status();
     return FailedPrecondition(identity.status().message());
@@ -442,8 +446,8 @@ Result<std::unique_ptr<EtcdLog>> EtcdLog::Open(EtcdLogOptions options, Listener&
       RetryAtStartup([&] { return etcd::CheckLineage(**endpoints, options.prefix); });
   if (!lineage.ok()) return lineage.status();
   const uint64_t id = options.id != 0 ? options.id : DrawProcessId();
-  auto impl =
-      std::make_unique<Impl>(std::move(options), std::move(*identity), *lineage, id, listener);
+  auto impl = std::make_unique<Impl>(std::move(options), std::move(*identity), identity_revision,
+                                     *lineage, id, listener);
   impl->Start(std::move(*endpoints));
   return std::unique_ptr<EtcdLog>(new EtcdLog(std::move(impl)));
 }

@@ -140,7 +140,7 @@ Status RestoreGroup(const ClientOptions& options, const std::string& prefix,
   return Ok();
 }
 
-Result<Identity> ReadIdentity(Endpoints& endpoints, const std::string& prefix) {
+Result<Identity> ReadIdentity(Endpoints& endpoints, const std::string& prefix, Revision* revision) {
   const Layout layout(prefix);
   auto done = Ask(endpoints, {.then = {Range{layout.identity()}}});
   if (done.ok() && (done->ranges.empty() || done->ranges[0].empty())) {
@@ -157,6 +157,7 @@ Result<Identity> ReadIdentity(Endpoints& endpoints, const std::string& prefix) {
     return DataLoss(layout.identity() + " in etcd contains the invalid identity '" +
                     done->ranges[0][0].value.substr(0, 100) +
                     "': another application uses this prefix; use another etcd_prefix");
+  if (revision != nullptr) *revision = done->ranges[0][0].mod_revision;
   return *identity;
 }
 

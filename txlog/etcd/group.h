@@ -35,8 +35,9 @@ Status RestoreGroup(const ClientOptions& options, const std::string& prefix,
                     const Identity& identity, std::string state);
 
 // NOT_FOUND: there is no group. DATA_LOSS: what is there is no identity. UNAVAILABLE: etcd does not
-// answer. Others: etcd's words.
-Result<Identity> ReadIdentity(Endpoints& endpoints, const std::string& prefix);
+// answer. Others: etcd's words. `revision`, unless null, receives the key's mod revision.
+Result<Identity> ReadIdentity(Endpoints& endpoints, const std::string& prefix,
+                              Revision* revision = nullptr);
 
 // Ends the lease, and with it the lead that hangs on it; best effort.
 void GiveUpLease(const ClientOptions& options, LeaseId lease);

@@ -7,6 +7,7 @@
 #include <future>
 #include <memory>
 #include <string>
+#include <utility>
 
 #include "tests/support/wait.h"
 #include "tests/txlog/contract/contract_fixture.h"
@@ -137,6 +138,26 @@ TEST_F(EtcdVersionsTest, StatusTimeoutDoesNotHideARestoredEtcd) {
   etcd_.SetRaft(2, 5);  // The same term, and an earlier index.
   TimeOutNext("Status", 3);
   EXPECT_THAT(Open().message(), HasSubstr("etcd was restored from a snapshot"));
+}
+
+TEST_F(EtcdVersionsTest, LossRecordedDuringStartupStopsTheProcess) {
+  lease_ = kShortLease;
+  Bootstrap();
+  simulation::EtcdModel* model = nullptr;
+  etcd_.Change([&](auto& locked) { model = &locked; });
+  // Rewrites the identity as RecordLoss does, at the last request of the startup check. The fake
+  // holds its lock during this callback.
+  etcd_.RefuseBy([model](std::string_view call, const std::string&) mutable {
+    if (call == "Status" && model != nullptr) {
+      (void)std::exchange(model, nullptr)
+          ->Execute({.then = {etcd::Put{etcd::Layout(kPrefix).identity(), "uuid bank"}}});
+    }
+    return grpc::Status::OK;
+  });
+  ASSERT_TRUE(Open().ok());
+  ASSERT_EQ(death_.wait_for(test_support::kHangTimeout), std::future_status::ready);
+  EXPECT_THAT(death_.get().message(), HasSubstr("the group was replaced"));
+  EXPECT_FALSE(listener_.seen().leads);
 }
 
 // Later ones only want a user.

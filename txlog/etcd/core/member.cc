@@ -23,6 +23,7 @@ Member::Member(Options options)
     : options_(std::move(options)),
       layout_(options_.prefix),
       identity_(options_.identity ? Text(*options_.identity) : ""),
+      identity_made_(options_.identity_revision),
       in_flight_limit_(options_.batches_in_flight_max),
       batch_bytes_max_(options_.batch_bytes_max) {
   ASSENT_CHECK(options_.owner != 0);

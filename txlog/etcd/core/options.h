@@ -13,6 +13,7 @@ namespace assent::txlog::etcd {
 struct Options {
   std::string prefix;                // The prefix of the group's keys; see layout.h.
   std::optional<Identity> identity;  // The expected group; nullopt: the first one found.
+  Revision identity_revision = 0;    // The expected mod revision of its key; 0: any.
   uint64_t owner = 0;                // Chosen randomly at process startup; never 0.
   std::string address;               // The address for clients while this process leads. No spaces.
   // The Lineage of etcd at this process's startup, stored for later processes. Empty: unknown.
