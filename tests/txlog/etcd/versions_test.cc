@@ -7,7 +7,6 @@
 #include <future>
 #include <memory>
 #include <string>
-#include <utility>
 
 #include "tests/support/wait.h"
 #include "tests/txlog/contract/contract_fixture.h"
@@ -143,14 +142,13 @@ TEST_F(EtcdVersionsTest, StatusTimeoutDoesNotHideARestoredEtcd) {
 TEST_F(EtcdVersionsTest, LossRecordedDuringStartupStopsTheProcess) {
   lease_ = kShortLease;
   Bootstrap();
-  simulation::EtcdModel* model = nullptr;
-  etcd_.Change([&](auto& locked) { model = &locked; });
-  // Rewrites the identity as RecordLoss does, at the last request of the startup check. The fake
-  // holds its lock during this callback.
-  etcd_.RefuseBy([model](std::string_view call, const std::string&) mutable {
-    if (call == "Status" && model != nullptr) {
-      (void)std::exchange(model, nullptr)
-          ->Execute({.then = {etcd::Put{etcd::Layout(kPrefix).identity(), "uuid bank"}}});
+  // Rewrites the identity as RecordLoss does, at the last request of the startup check.
+  etcd_.RefuseBy([this](std::string_view call, const std::string&) {
+    if (call == "Status") {
+      etcd_.RefuseBy(nullptr);
+      etcd_.Change([](auto& model) {
+        (void)model.Execute({.then = {etcd::Put{etcd::Layout(kPrefix).identity(), "uuid bank"}}});
+      });
     }
     return grpc::Status::OK;
   });
