@@ -86,9 +86,9 @@ uint16_t PortOf(const HostPort& address) {
   return static_cast<uint16_t>(std::strtoul(address.port.c_str(), nullptr, 10));
 }
 
-// The port at which this process has accepted a connection from `peer`. The kernel gives one source
+// The ports at which this process has accepted connections from `peer`. The kernel gives one source
 // port to connections with different destinations, so the source alone does not identify one.
-std::optional<uint16_t> OwnPortFor(const HostPort& peer) {
+std::set<uint16_t> OwnPortsFor(const HostPort& peer) {
   const auto as_v6 = [](const std::string& host) {
     const std::string hex = HostInHex(host);
     return hex.size() == 8 ? std::string(kMapped) + hex : hex;
@@ -103,7 +103,15 @@ std::optional<uint16_t> OwnPortFor(const HostPort& peer) {
     if (!remote || remote->port != peer.port || as_v6(remote->host) != as_v6(peer.host)) continue;
     if (const auto own = EndOf(descriptor, ::getsockname)) ports.insert(PortOf(*own));
   }
-  return ports.size() == 1 ? std::optional(*ports.begin()) : std::nullopt;
+  return ports;
+}
+
+// Empty if the owner is unknown or ambiguous.
+std::string OwnerOfConnection(const HostPort& from, uint16_t to_port) {
+  if (const auto owners = OwnersOfConnectionsFrom(from.host, PortOf(from), to_port)) {
+    return owners->size() == 1 ? UserName(*owners->begin()) : "";
+  }
+  return UserInProc(from.host, PortOf(from), to_port);
 }
 
 }  // namespace
@@ -153,12 +161,10 @@ std::optional<int64_t> UserIdIn(std::string_view table, std::string_view socket,
 std::string LocalUserOf(const std::string& address) {
   const auto at = SplitHostPort(address);
   if (!at || !IsLoopback(at->host)) return "";
-  const std::optional<uint16_t> own_port = OwnPortFor(*at);
-  if (!own_port) return "";
-  if (const auto owners = OwnersOfConnectionsFrom(at->host, PortOf(*at), *own_port)) {
-    return owners->size() == 1 ? UserName(*owners->begin()) : "";
-  }
-  return UserInProc(at->host, PortOf(*at), *own_port);
+  // Any of these connections may be the caller's, so all must have the same known owner.
+  std::set<std::string> users;
+  for (const uint16_t port : OwnPortsFor(*at)) users.insert(OwnerOfConnection(*at, port));
+  return users.size() == 1 ? *users.begin() : "";
 }
 
 }  // namespace assent::net

@@ -131,6 +131,19 @@ TEST(LocalUser, IgnoresAnotherUsersConnectionFromTheSamePort) {
   EXPECT_EQ(LocalUserOf(address), "") << "the other user must not be named instead";
 }
 
+TEST(LocalUser, AcceptedConnectionsFromTheSamePortNeedOneKnownOwner) {
+  OwnConnection first(AF_INET);
+  first.Accept();
+  OwnConnection second(AF_INET, first.port());
+  second.Accept();
+  const std::string address = "127.0.0.1:" + std::to_string(first.port());
+  EXPECT_EQ(LocalUserOf(address), UserName(::getuid()));
+  if (!second.GiveTo(::getuid() + 1)) GTEST_SKIP() << "needs root";
+  EXPECT_EQ(LocalUserOf(address), "") << "the owners differ";
+  second.Close();
+  EXPECT_EQ(LocalUserOf(address), "") << "the closed connection may be the caller's";
+}
+
 TEST(LocalUser, TheKernelPicksOutTheConnectionsOfAnAddress) {
   using Owners = std::set<uint32_t>;
   if (!OwnersOfConnectionsFrom("127.0.0.1", 1, 1)) GTEST_SKIP() << "this kernel has no sock_diag";
