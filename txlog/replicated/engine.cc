@@ -129,7 +129,8 @@ Result<std::unique_ptr<ReplicatedEngine>> ReplicatedEngine::Open(
 
 Status ReplicatedEngine::Recover(Executor& spares) {
   const std::string diverged = options_.directory + "/" + std::string(kDivergedFile);
-  if (disk_.Open(diverged).ok()) return Diverged(options_.directory, "recorded in " + diverged);
+  Status mark = disk_.Open(diverged).status();
+  if (mark.ok()) return Diverged(options_.directory, "recorded in " + diverged);
   LogStoreOptions store_options{.directory = options_.directory,
                                 .cluster = options_.cluster,
                                 .node_id = options_.node_id,
@@ -141,6 +142,8 @@ Status ReplicatedEngine::Recover(Executor& spares) {
   Result<std::unique_ptr<LogStore>> store = LogStore::Open(
       disk_, std::move(store_options), spares, [this](const Status& s) { Die(s); }, &recovered_);
   if (!store.ok()) return store.status();
+  // Checked second, because the store has better messages for an unusable directory.
+  if (mark.code() != Code::kNotFound) return mark;
   store_ = std::move(*store);
   if (recovered_.snapshot) {
     Result<UnpackedSnapshot> unpacked = UnpackSnapshot(std::move(recovered_.snapshot->state));

@@ -82,6 +82,16 @@ class LogInARealDirectory : public LogTest {
   std::string root_;
 };
 
+TEST_F(LogInARealDirectory, UnreadableDivergenceMarkPreventsStartup) {
+  MakeDirectory();
+  const std::string mark = options_.directory + "/diverged";
+  std::filesystem::create_directory(mark);  // Even root can't open it for writing.
+  RecordingListener listener;
+  EXPECT_THAT(TryOpen(listener).status().message(), HasSubstr(mark));
+  std::filesystem::remove(mark);
+  EXPECT_TRUE(TryOpen(listener).ok());
+}
+
 TEST_F(LogTest, TellsEverythingAgainAfterARestart) {
   MakeDirectory();
   {
