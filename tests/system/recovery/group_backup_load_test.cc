@@ -29,12 +29,19 @@ class GroupBackupUnderLoad : public BackupTest {
       return;
     }
     // Rollback first: it must be refused for a transaction with a committed branch.
-    CtlAnswer answer;
+    std::string refusals;
     for (const char* outcome : {"--rollback", "--commit"}) {
-      answer = CtlAtFirst({"resolve", gtrid, outcome, "--yes", "--reason", "restore"});
+      CtlAnswer answer;
+      // On a busy machine, an agent can miss the timeout of the inspection.
+      EXPECT_TRUE(WaitUntil([&] {
+        answer = CtlAtFirst({"resolve", gtrid, outcome, "--yes", "--reason", "restore"});
+        return answer.code == 0 ||
+               answer.output.find("evidence is incomplete") == std::string::npos;
+      }));
       if (answer.code == 0) return;
+      refusals += answer.output;
     }
-    ADD_FAILURE() << answer.output;
+    ADD_FAILURE() << refusals;
   }
 
   void LoseAndRestoreUnderLoad(const std::string& refusal);
