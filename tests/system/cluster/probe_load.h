@@ -11,6 +11,7 @@
 #include <thread>
 #include <vector>
 
+#include "client/assent.h"
 #include "tests/support/cluster/connect.h"
 #include "tests/support/cluster/deployment.h"
 
