@@ -61,12 +61,12 @@ void AuditState::DropOldResolutions() {
 }
 
 std::optional<bool> AuditState::ResolvedBefore(const std::string& gtrid, uint64_t number,
-                                               bool wish) const {
+                                               bool commit) const {
   std::optional<bool> committed;
   const auto found = resolved.find(gtrid);
   if (found == resolved.end()) return committed;
   for (const Resolution& one : found->second) {
-    if (one.number < number && committed != !wish) committed = one.commit;
+    if (one.number < number && committed != !commit) committed = one.commit;
   }
   return committed;
 }

@@ -46,8 +46,8 @@ struct AuditState {
   // Null if the entry does not exist or was dropped.
   const acts::Act* Find(uint64_t number) const;
   // Whether the entries before `number` ordered branches of this transaction committed. If they
-  // disagree, returns the opposite of `wish`. nullopt if there are none.
-  std::optional<bool> ResolvedBefore(const std::string& gtrid, uint64_t number, bool wish) const;
+  // disagree, returns the opposite of `commit`. nullopt if there are none.
+  std::optional<bool> ResolvedBefore(const std::string& gtrid, uint64_t number, bool commit) const;
   const acts::Act* FindPause(const std::string& resource) const;
   // Called by Add, and for the entries of a snapshot that stores no resolutions.
   void NoteResolution(const acts::Act& act);

@@ -97,7 +97,7 @@ TEST_F(SessionSharesTest, WhoAsksMoreOftenKeepsNobodyOut) {
     now_ += std::chrono::milliseconds(50);
     std::vector<uint64_t> held;
     for (const char* client : {"many", "few", "other"}) {
-      for (int wish = client == std::string("many") ? 10 : 1; wish > 0; --wish) {
+      for (int wanted = client == std::string("many") ? 10 : 1; wanted > 0; --wanted) {
         if (AskAs(client, ++next) != Answer::kTake) continue;
         ++done[client];
         held.push_back(next);
@@ -110,7 +110,7 @@ TEST_F(SessionSharesTest, WhoAsksMoreOftenKeepsNobodyOut) {
   EXPECT_GE(done["many"], 200) << "no session is idle while somebody wants it";
 }
 
-// Many with a wish for two each: whatever the order, all get through in the end.
+// Many clients need two sessions each. All of them finish, in any order.
 TEST_F(SessionSharesTest, AllGetThroughInTheEnd) {
   std::map<uint64_t, int> held;
   uint64_t next = 100;

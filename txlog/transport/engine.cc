@@ -16,7 +16,7 @@ void Engine::Run() {
   MutexLock lock(seat_);
   while (Obey()) {
     wakes_at_ = NextDeadline();
-    // Whoever sends or wishes from now on wakes us; who did before is served without a sleep.
+    // A later send or command wakes this thread; earlier ones are served before it sleeps.
     shared_.poller.Wait(shared_.outboxes.MaySleep() ? wakes_at_ : MonotonicTime{}, seat_);
     shared_.outboxes.Awake();
 
@@ -42,10 +42,10 @@ bool Engine::SendInItsPlace() {
 }
 
 bool Engine::Obey() {
-  Wishes wishes = TakeWishes();
-  if (wishes.stop) return false;
-  if (wishes.peers) ChangePeers(std::move(*wishes.peers));
-  if (wishes.resume) acceptor_.Resume();
+  Commands commands = TakeCommands();
+  if (commands.stop) return false;
+  if (commands.peers) ChangePeers(std::move(*commands.peers));
+  if (commands.resume) acceptor_.Resume();
   return true;
 }
 
@@ -76,15 +76,15 @@ void Engine::ChangePeers(std::vector<Peer> peers) {
   acceptor_.OnPeersChanged();
 }
 
-Engine::Wishes Engine::TakeWishes() {
+Engine::Commands Engine::TakeCommands() {
   MutexLock lock(mutex_);
-  return std::exchange(wishes_, {});
+  return std::exchange(commands_, {});
 }
 
 void Engine::SetPeers(std::vector<Peer> peers) {
   {
     MutexLock lock(mutex_);
-    wishes_.peers = std::move(peers);
+    commands_.peers = std::move(peers);
   }
   shared_.poller.waker()->Wake();
 }
@@ -92,7 +92,7 @@ void Engine::SetPeers(std::vector<Peer> peers) {
 void Engine::Resume() {
   {
     MutexLock lock(mutex_);
-    wishes_.resume = true;
+    commands_.resume = true;
   }
   shared_.poller.waker()->Wake();
 }
@@ -100,7 +100,7 @@ void Engine::Resume() {
 void Engine::Stop() {
   {
     MutexLock lock(mutex_);
-    wishes_.stop = true;
+    commands_.stop = true;
   }
   shared_.poller.waker()->Wake();
 }

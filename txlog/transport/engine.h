@@ -31,16 +31,16 @@ class Engine {
 
  private:
   // What other threads have asked for since the last look.
-  struct Wishes {
+  struct Commands {
     std::optional<std::vector<Peer>> peers;
     bool resume = false;
     bool stop = false;
   };
 
-  // Does what others wish. False: stop.
+  // Applies the commands of other threads. Returns false to stop.
   bool Obey();
   MonotonicTime NextDeadline() const;
-  Wishes TakeWishes() EXCLUDES(mutex_);
+  Commands TakeCommands() EXCLUDES(mutex_);
   void ChangePeers(std::vector<Peer> peers);
   void SendAll();
 
@@ -52,7 +52,7 @@ class Engine {
   Mutex seat_;
   MonotonicTime wakes_at_ GUARDED_BY(seat_){};
   Mutex mutex_;
-  Wishes wishes_ GUARDED_BY(mutex_);
+  Commands commands_ GUARDED_BY(mutex_);
 };
 
 }  // namespace assent::txlog

@@ -1,4 +1,4 @@
-// Reads what an agent answered to statements and to the wish to prepare.
+// Reads an agent's responses to statements and to prepare requests.
 #pragma once
 
 #include <optional>

@@ -22,11 +22,11 @@ LockOwner OwnerOf(const Gtrid& gtrid) { return {.transaction = gtrid}; }
 
 // ---- Calls --------------------------------------------------------------------------------------
 
-void LockQueues::Acquire(Call call, LockRequest wish, MonotonicTime until, MonotonicTime now) {
-  const std::string name = wish.name;
-  const LockOwner owner = wish.owner;
+void LockQueues::Acquire(Call call, LockRequest request, MonotonicTime until, MonotonicTime now) {
+  const std::string name = request.name;
+  const LockOwner owner = request.owner;
   const NamedLocks::Holder* holder = locks_.FindHolder(name, owner);
-  if (holder != nullptr && holder->shared && !wish.shared) {
+  if (holder != nullptr && holder->shared && !request.shared) {
     answers_.push_back({.call = call, .result = Result::kShared});
     return;
   }
@@ -37,12 +37,12 @@ void LockQueues::Acquire(Call call, LockRequest wish, MonotonicTime until, Monot
       std::find_if(queue.waiters.begin(), queue.waiters.end(), [&](const QueueEntry& one) {
         // If all callers have given up, the lock is released as soon as it is granted.
         const bool abandoned = one.proposed && one.calls.empty();
-        return one.waiter.wish.owner == owner && !abandoned;
+        return one.waiter.request.owner == owner && !abandoned;
       });
-  const PendingCall asked{call, until, wish.confirms_grant ? now : MonotonicTime::max()};
+  const PendingCall asked{call, until, request.confirms_grant ? now : MonotonicTime::max()};
   if (found == queue.waiters.end()) {
-    queue.waiters.push_back({.waiter = {std::move(wish), now, call}, .calls = {asked}});
-  } else if (found->waiter.wish.shared && !wish.shared) {
+    queue.waiters.push_back({.waiter = {std::move(request), now, call}, .calls = {asked}});
+  } else if (found->waiter.request.shared && !request.shared) {
     answers_.push_back({.call = call, .result = Result::kShared});
     return;
   } else {
@@ -56,7 +56,7 @@ void LockQueues::Release(Call call, const std::string& name, const LockOwner& ow
   Queue& queue = queues_[name];
   // A release also ends the owner's wait for the lock.
   for (QueueEntry& one : queue.waiters) {
-    if (one.waiter.wish.owner != owner) continue;
+    if (one.waiter.request.owner != owner) continue;
     for (const PendingCall& asked : std::exchange(one.calls, {}))
       AnswerCall(asked, name, Result::kReleased);
   }
@@ -126,24 +126,24 @@ void LockQueues::ProposeChanges(const std::string& name, Queue* queue) {
   bool open = true;
   for (QueueEntry& one : queue->waiters) {
     if (std::exchange(one.overdue, false)) RearmTimeouts(one);
-    const LockRequest& wish = one.waiter.wish;
+    const LockRequest& request = one.waiter.request;
     one.held = std::any_of(after.begin(), after.end(), [&](const NamedLocks::Holder& holder) {
-      return holder.owner == wish.owner;
+      return holder.owner == request.owner;
     });
     if (!one.held) {
       open = (open || MutantOn(Mutant::kLockWaiterPassed)) &&
-             (NamedLocks::MayShare(after, wish.shared) || MutantOn(Mutant::kLockGrantedUnseen));
+             (NamedLocks::MayShare(after, request.shared) || MutantOn(Mutant::kLockGrantedUnseen));
       if (!open) continue;
-      after.push_back({.owner = wish.owner, .shared = wish.shared});
+      after.push_back({.owner = request.owner, .shared = request.shared});
     }
     // A grant is also proposed for a current holder, wherever it is in the queue, so that a
     // repeated call is answered from the log and not from this node's possibly stale view.
     one.proposed = queue->busy = true;
     changes_.push_back({.kind = LockChange::Kind::kGrant,
                         .name = name,
-                        .owner = wish.owner,
-                        .shared = wish.shared,
-                        .label = wish.label});
+                        .owner = request.owner,
+                        .shared = request.shared,
+                        .label = request.label});
   }
 }
 
@@ -178,7 +178,7 @@ void LockQueues::Settle(const std::string& name, Queue* queue, MonotonicTime now
       ++it;
       continue;
     }
-    const LockOwner& owner = it->waiter.wish.owner;
+    const LockOwner& owner = it->waiter.request.owner;
     const NamedLocks::Holder* holder = locks_.FindHolder(name, owner);
     if (holder == nullptr || IsEnding(owner)) {
       // Calls that timed out while their grant was in flight must be answered now.
@@ -308,24 +308,25 @@ void LockQueues::Remove(const std::string& name, Queue* queue, Call call, Result
 }
 
 bool LockQueues::IsBlocked(const Queue& queue, const QueueEntry& waiter) const {
-  const LockRequest& wish = waiter.waiter.wish;
+  const LockRequest& request = waiter.waiter.request;
   const auto stays = [&](const LockOwner& owner) {
     return !IsEnding(owner) &&
            std::ranges::find(queue.releases, owner, &PendingRelease::owner) == queue.releases.end();
   };
-  if (locks_.FindHolder(wish.name, wish.owner) != nullptr && stays(wish.owner)) return false;
+  if (locks_.FindHolder(request.name, request.owner) != nullptr && stays(request.owner))
+    return false;
   for (const QueueEntry& earlier : queue.waiters) {
     if (&earlier == &waiter) break;
-    if (!earlier.calls.empty() && !(wish.shared && earlier.waiter.wish.shared)) return true;
+    if (!earlier.calls.empty() && !(request.shared && earlier.waiter.request.shared)) return true;
   }
-  const NamedLocks::Holders* holders = locks_.Find(wish.name);
-  return holders != nullptr && !NamedLocks::MayShare(*holders, wish.shared) &&
+  const NamedLocks::Holders* holders = locks_.Find(request.name);
+  return holders != nullptr && !NamedLocks::MayShare(*holders, request.shared) &&
          std::ranges::any_of(*holders, stays, &NamedLocks::Holder::owner);
 }
 
 void LockQueues::RearmTimeouts(const QueueEntry& waiter) {
   for (const PendingCall& asked : waiter.calls) {
-    due_.insert({{asked.until, asked.call}, waiter.waiter.wish.name});
+    due_.insert({{asked.until, asked.call}, waiter.waiter.request.name});
   }
 }
 
@@ -376,7 +377,7 @@ void LockQueues::TransactionOver(const Gtrid& gtrid, bool committed) {
       const auto found = queues_.find(name);
       if (found == queues_.end()) continue;
       for (QueueEntry& one : found->second.waiters) {
-        if (one.waiter.wish.owner != owner) continue;
+        if (one.waiter.request.owner != owner) continue;
         for (const PendingCall& call : std::exchange(one.calls, {}))
           AnswerCall(call, name, Result::kOver);
       }
@@ -453,12 +454,12 @@ std::vector<LockQueues::Wait> LockQueues::Waits() const {
     const NamedLocks::Holders* holders = locks_.Find(name);
     if (holders == nullptr) continue;
     for (const QueueEntry& one : queue.waiters) {
-      if (one.waiter.wish.owner.client != 0 || one.proposed) continue;
+      if (one.waiter.request.owner.client != 0 || one.proposed) continue;
       for (const NamedLocks::Holder& holder : *holders) {
-        if (holder.owner.client != 0 || holder.owner == one.waiter.wish.owner) continue;
+        if (holder.owner.client != 0 || holder.owner == one.waiter.request.owner) continue;
         if (waits.size() >= kWaitsMax) return waits;
-        waits.push_back(
-            {one.waiter.wish.owner.transaction, holder.owner.transaction, name, one.waiter.number});
+        waits.push_back({one.waiter.request.owner.transaction, holder.owner.transaction, name,
+                         one.waiter.number});
       }
     }
   }

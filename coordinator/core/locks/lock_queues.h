@@ -52,7 +52,7 @@ class LockQueues {
     bool confirms_grant = false;  // As in assent.v1.AcquireLockRequest.
   };
   struct Waiter {
-    LockRequest wish;
+    LockRequest request;
     MonotonicTime since{};
     Call number = 0;  // The first call, which uniquely identifies this wait.
   };
@@ -73,7 +73,7 @@ class LockQueues {
 
   // ---- Calls ----
   // Waits in arrival order, at most until `until`. A repeated request joins the first.
-  void Acquire(Call call, LockRequest wish, MonotonicTime until, MonotonicTime now);
+  void Acquire(Call call, LockRequest request, MonotonicTime until, MonotonicTime now);
   void Release(Call call, const std::string& name, const LockOwner& owner);
   // Returns false if the client has no lease, and so holds no lock.
   bool Renew(uint64_t client, MonotonicTime now);

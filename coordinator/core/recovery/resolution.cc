@@ -21,37 +21,38 @@ std::string WhyNothing(const KnownBranch& known) {
 constexpr char kDisagree[] = ": its databases would be permanently inconsistent";
 
 // Plans a branch that its agent is finishing with the opposite outcome.
-Result<BranchPlan> Overrule(const KnownBranch& known, const ResolutionRequest& wish,
+Result<BranchPlan> Overrule(const KnownBranch& known, const ResolutionRequest& request,
                             const std::string& decision) {
-  if (!wish.break_atomicity) return FailedPrecondition(decision + kDisagree);
+  if (!request.break_atomicity) return FailedPrecondition(decision + kDisagree);
   return BranchPlan{.gid = known.gid,
-                    .act = wish.commit ? ResolutionAction::kCommit : ResolutionAction::kRollBack,
+                    .act = request.commit ? ResolutionAction::kCommit : ResolutionAction::kRollBack,
                     .why = decision,
                     .overrules = true};
 }
 
-bool Follows(const ResolutionRequest& wish, const Advice& advice) {
-  return advice.kind == (wish.commit ? Advice::Kind::kCommit : Advice::Kind::kRollBack);
+bool Follows(const ResolutionRequest& request, const Advice& advice) {
+  return advice.kind == (request.commit ? Advice::Kind::kCommit : Advice::Kind::kRollBack);
 }
 
 // Plans a prepared branch whose decision is unknown.
-BranchPlan PlanByAdvice(const KnownBranch& known, const ResolutionRequest& wish,
+BranchPlan PlanByAdvice(const KnownBranch& known, const ResolutionRequest& request,
                         const Advice& advice) {
   if (known.replaced) {
     return {.gid = known.gid,
             .act = ResolutionAction::kRollBack,
             .why = "a later attempt has replaced it"};
   }
-  const bool unsure = wish.commit && !known.attempts_gap.empty();
-  if (unsure && Follows(wish, advice) && !wish.known_outcome && !wish.break_atomicity) {
+  const bool unsure = request.commit && !known.attempts_gap.empty();
+  if (unsure && Follows(request, advice) && !request.known_outcome && !request.break_atomicity) {
     return {.gid = known.gid,
             .why = "a later attempt may have replaced this branch: " + known.attempts_gap +
                    ". If that can't be fixed, check the data and add --known-outcome"};
   }
   return {.gid = known.gid,
-          .act = wish.commit ? ResolutionAction::kCommit : ResolutionAction::kRollBack,
-          .why = Follows(wish, advice) && !unsure ? advice.reason
-                                                  : "not proven: the operator states the outcome"};
+          .act = request.commit ? ResolutionAction::kCommit : ResolutionAction::kRollBack,
+          .why = Follows(request, advice) && !unsure
+                     ? advice.reason
+                     : "not proven: the operator states the outcome"};
 }
 
 // The error for a request that the evidence neither supports nor disproves.
@@ -75,7 +76,7 @@ Status NotProven(const Advice& advice) {
 }
 
 // Plans a prepared branch.
-Result<BranchPlan> PlanBranch(const KnownBranch& known, const ResolutionRequest& wish,
+Result<BranchPlan> PlanBranch(const KnownBranch& known, const ResolutionRequest& request,
                               const Advice& advice) {
   const std::string decided = "this matches the decision, which its agent applies automatically";
   switch (known.answer) {
@@ -87,22 +88,23 @@ Result<BranchPlan> PlanBranch(const KnownBranch& known, const ResolutionRequest&
       return FailedPrecondition(
           "it is not decided yet: `assentctl rollback` ends a live transaction");
     case AgentAnswer::kCommit:
-      if (wish.commit) return BranchPlan{.gid = known.gid, .why = decided};
-      return Overrule(known, wish, "the transaction is committed");
+      if (request.commit) return BranchPlan{.gid = known.gid, .why = decided};
+      return Overrule(known, request, "the transaction is committed");
     case AgentAnswer::kAbort:
-      if (!wish.commit) return BranchPlan{.gid = known.gid, .why = decided};
-      return Overrule(known, wish, "the transaction is aborted");
+      if (!request.commit) return BranchPlan{.gid = known.gid, .why = decided};
+      return Overrule(known, request, "the transaction is aborted");
     case AgentAnswer::kForeign:
     case AgentAnswer::kHazard:
       break;
   }
-  if (advice.kind != Advice::Kind::kNone) return PlanByAdvice(known, wish, advice);
+  if (advice.kind != Advice::Kind::kNone) return PlanByAdvice(known, request, advice);
   if (!known.replaced) {
-    return BranchPlan{.gid = known.gid,
-                      .act = wish.commit ? ResolutionAction::kCommit : ResolutionAction::kRollBack,
-                      .why = "decision unknown; using the operator's choice"};
+    return BranchPlan{
+        .gid = known.gid,
+        .act = request.commit ? ResolutionAction::kCommit : ResolutionAction::kRollBack,
+        .why = "decision unknown; using the operator's choice"};
   }
-  if (wish.commit) {
+  if (request.commit) {
     return FailedPrecondition("the transaction was committed without branch " +
                               ToString(known.gid.bqual) +
                               ": another attempt did its work, which would be done twice");
@@ -116,12 +118,12 @@ Result<BranchPlan> PlanBranch(const KnownBranch& known, const ResolutionRequest&
 }  // namespace
 
 Result<ResolutionPlan> PlanResolution(const std::vector<KnownBranch>& branches,
-                                      const ResolutionRequest& wish, const Advice& advice) {
-  const bool contrary = wish.committed_before.value_or(wish.commit) != wish.commit;
+                                      const ResolutionRequest& request, const Advice& advice) {
+  const bool contrary = request.committed_before.value_or(request.commit) != request.commit;
   const std::string ordered =
-      std::string("an operator has ordered it ") + (wish.commit ? "rolled back" : "committed");
+      std::string("an operator has ordered it ") + (request.commit ? "rolled back" : "committed");
   if (branches.empty()) {
-    if (contrary && !wish.break_atomicity) {
+    if (contrary && !request.break_atomicity) {
       return FailedPrecondition(ordered + ", and no database lists a prepared branch of it");
     }
     return NotFound("it is not in the log, and no database lists a prepared branch of it");
@@ -131,7 +133,7 @@ Result<ResolutionPlan> PlanResolution(const std::vector<KnownBranch>& branches,
   bool acts = false;
   for (const KnownBranch& known : branches) {
     if (known.Prepared()) {
-      Result<BranchPlan> branch = PlanBranch(known, wish, advice);
+      Result<BranchPlan> branch = PlanBranch(known, request, advice);
       if (!branch.ok()) return branch.status();
       // Rolling back an attempt that the logged decision excludes contradicts nothing.
       const bool excluded = known.replaced && advice.kind == Advice::Kind::kNone &&
@@ -142,23 +144,23 @@ Result<ResolutionPlan> PlanResolution(const std::vector<KnownBranch>& branches,
       continue;
     }
     plan.branches.push_back({.gid = known.gid, .why = WhyNothing(known), .ended = EndOf(known)});
-    if (wish.commit ? known.RolledBack() && !known.replaced : known.Committed()) {
+    if (request.commit ? known.RolledBack() && !known.replaced : known.Committed()) {
       other_way = "branch " + ToString(known.gid.bqual) + " is already " +
-                  (wish.commit ? "rolled back" : "committed");
+                  (request.commit ? "rolled back" : "committed");
     }
   }
   if (contrary) other_way = ordered + " before, which may still be under way";
   if (!acts) return plan;
-  const bool against_commit = advice.kind == Advice::Kind::kCommit && !wish.commit;
+  const bool against_commit = advice.kind == Advice::Kind::kCommit && !request.commit;
   if (against_commit && other_way.empty()) other_way = advice.reason;
   if (!other_way.empty()) {
     plan.breaks = other_way + kDisagree;
-    if (wish.break_atomicity) return plan;
+    if (request.break_atomicity) return plan;
     return FailedPrecondition(plan.breaks +
                               (against_commit ? ". Use assentctl resolve --commit" : ""));
   }
-  const bool allowed = advice.kind == Advice::Kind::kNone || Follows(wish, advice) ||
-                       wish.known_outcome || wish.break_atomicity;
+  const bool allowed = advice.kind == Advice::Kind::kNone || Follows(request, advice) ||
+                       request.known_outcome || request.break_atomicity;
   if (!allowed) return NotProven(advice);
   return plan;
 }

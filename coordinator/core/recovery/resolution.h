@@ -47,6 +47,6 @@ struct ResolutionPlan {
 // FAILED_PRECONDITION gives the reason. Returns NOT_FOUND if there is no branch. If the decision is
 // unknown, the request must agree with `advice`.
 Result<ResolutionPlan> PlanResolution(const std::vector<KnownBranch>& branches,
-                                      const ResolutionRequest& wish, const Advice& advice = {});
+                                      const ResolutionRequest& request, const Advice& advice = {});
 
 }  // namespace assent::coordinator

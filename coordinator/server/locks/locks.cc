@@ -215,9 +215,9 @@ LockView Locks::ViewOf(const std::string& name) const {
   if (holders != nullptr) view.holders = *holders;
   for (const LockQueues::Waiter& waiter : queues_.WaitersOf(name)) {
     if (view.waiters.size() == kWaitersShown) break;
-    view.waiters.push_back({.owner = waiter.wish.owner,
-                            .shared = waiter.wish.shared,
-                            .label = waiter.wish.label,
+    view.waiters.push_back({.owner = waiter.request.owner,
+                            .shared = waiter.request.shared,
+                            .label = waiter.request.label,
                             .waited = node_.now() - waiter.since});
   }
   return view;

@@ -65,9 +65,9 @@ Result<ResolveCall> FromProto(const v1::ResolveRequest& request) {
     return InvalidArgument(
         "--known-outcome needs --reason TEXT: say how you know the outcome, for the audit log");
   }
-  ResolveCall call{.wish = {.commit = request.commit(),
-                            .break_atomicity = request.break_atomicity(),
-                            .known_outcome = request.known_outcome()},
+  ResolveCall call{.request = {.commit = request.commit(),
+                               .break_atomicity = request.break_atomicity(),
+                               .known_outcome = request.known_outcome()},
                    .plan = request.plan()};
   if (!request.gtrid().empty()) {
     if (!request.gid().empty()) {

@@ -76,7 +76,7 @@ struct ResolveAnswer {
 struct ResolveCall {
   Gtrid gtrid;
   std::optional<Bqual> only;  // Only this branch.
-  ResolutionRequest wish{};
+  ResolutionRequest request{};
   std::string plan;  // Empty: dry run.
   Reply<ResolveAnswer> reply;
   Operator by{};

@@ -27,7 +27,7 @@ std::string SubjectOf(const ResolveCall& call) {
 }
 
 acts::Kind KindOf(const ResolveCall& call) {
-  return call.wish.commit ? acts::Kind::kResolveCommit : acts::Kind::kResolveRollback;
+  return call.request.commit ? acts::Kind::kResolveCommit : acts::Kind::kResolveRollback;
 }
 
 // For the audit log, which truncates long texts, so the most important part comes first.
@@ -83,7 +83,7 @@ const QuorumBegin* FindStaged(const Node& node, const Gtrid& gtrid) {
 }
 
 Result<ResolutionPlan> PlanStaged(const QuorumBegin& staged, const ResolveCall& call) {
-  if (call.wish.commit || !call.wish.known_outcome || call.only) {
+  if (call.request.commit || !call.request.known_outcome || call.only) {
     return FailedPrecondition(
         "it is a parallel commit that waits for a vote, and its service may have received "
         "COMMITTED. Start the missing agent. If that is impossible, roll back the whole "
@@ -120,23 +120,23 @@ void Resolutions::Decide(ResolveCall& call, const Inspections::Findings& finding
     return;
   }
   const std::string who = "transaction " + ToString(call.gtrid) + ": ";
-  if (call.wish.commit && !node_.KeepsActs()) {
+  if (call.request.commit && !node_.KeepsActs()) {
     call.reply(
         Refusal{FailedPrecondition(
             who + "a manual commit must be audited, so that no other branch is rolled back later: "
                   "set audit = true on every node of the group, once all of them are upgraded")});
     return;
   }
-  call.wish.committed_before = OrderedBefore(call.gtrid, ~uint64_t{0}, call.wish.commit);
+  call.request.committed_before = OrderedBefore(call.gtrid, ~uint64_t{0}, call.request.commit);
   const Evidence evidence = CollectEvidence({node_, finishing_, recorded_}, call.gtrid, findings);
   const Advice advice = Advise(evidence);
   const QuorumBegin* staged = FindStaged(node_, call.gtrid);
   Result<ResolutionPlan> plan = staged != nullptr
                                     ? PlanStaged(*staged, call)
-                                    : PlanResolution(evidence.branches, call.wish, advice);
+                                    : PlanResolution(evidence.branches, call.request, advice);
   // A database that has not answered may be the one that lists it.
   if (plan.status().code() == Code::kNotFound && !findings.unasked.empty()) plan = ResolutionPlan{};
-  if (plan.ok() && !call.wish.commit) {
+  if (plan.ok() && !call.request.commit) {
     if (Status stuck = CheckAgentsCanAbort(node_, evidence, findings); !stuck.ok()) plan = stuck;
   }
   if (!plan.ok()) {
@@ -175,8 +175,8 @@ void Resolutions::Decide(ResolveCall& call, const Inspections::Findings& finding
 }
 
 std::optional<bool> Resolutions::OrderedBefore(const Gtrid& gtrid, uint64_t number,
-                                               bool wish) const {
-  return node_.table().state().acts.ResolvedBefore(ToString(gtrid), number, wish);
+                                               bool commit) const {
+  return node_.table().state().acts.ResolvedBefore(ToString(gtrid), number, commit);
 }
 
 void Resolutions::CarryOutIfApproved(ResolveCall& call, ResolveAnswer answer) {
@@ -216,18 +216,19 @@ void Resolutions::CarryOutIfApproved(ResolveCall& call, ResolveAnswer answer) {
 
 void Resolutions::CarryOut(ResolveCall& call, ResolveAnswer answer, const std::string& first) {
   std::string found = PlanText(answer, first);
-  audit_.Begin(call.by, KindOf(call), SubjectOf(call), std::move(found),
-               [this, wish = call.wish, gtrid = call.gtrid, answer = std::move(answer),
-                reply = std::move(call.reply)](std::optional<Refusal> no, uint64_t act) {
-                 if (no) return reply(*std::move(no));
-                 // Of two concurrent resolutions, the one logged first wins.
-                 if (act != 0 && OrderedBefore(gtrid, act, wish.commit) != wish.committed_before) {
-                   audit_.End({.number = act, .result = acts::kTooLate});
-                   return reply(Refusal{Status(
-                       Code::kAborted, "transaction " + ToString(gtrid) + ": " + acts::kTooLate)});
-                 }
-                 TellAgents(act, answer, reply);
-               });
+  audit_.Begin(
+      call.by, KindOf(call), SubjectOf(call), std::move(found),
+      [this, request = call.request, gtrid = call.gtrid, answer = std::move(answer),
+       reply = std::move(call.reply)](std::optional<Refusal> no, uint64_t act) {
+        if (no) return reply(*std::move(no));
+        // Of two concurrent resolutions, the one logged first wins.
+        if (act != 0 && OrderedBefore(gtrid, act, request.commit) != request.committed_before) {
+          audit_.End({.number = act, .result = acts::kTooLate});
+          return reply(Refusal{
+              Status(Code::kAborted, "transaction " + ToString(gtrid) + ": " + acts::kTooLate)});
+        }
+        TellAgents(act, answer, reply);
+      });
 }
 
 void Resolutions::TellAgents(uint64_t act, ResolveAnswer answer, Reply<ResolveAnswer> reply) {

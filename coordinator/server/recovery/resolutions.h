@@ -70,8 +70,8 @@ class Resolutions {
 
   void Decide(ResolveCall& call, const Inspections::Findings& findings);
   // Whether operators ordered a commit (true) or a rollback (false) before that audit entry. If
-  // both, the opposite of `wish`.
-  std::optional<bool> OrderedBefore(const Gtrid& gtrid, uint64_t number, bool wish) const;
+  // both, the opposite of `commit`.
+  std::optional<bool> OrderedBefore(const Gtrid& gtrid, uint64_t number, bool commit) const;
   // Runs the plan if another operator has requested it too; otherwise logs it for approval.
   void CarryOutIfApproved(ResolveCall& call, ResolveAnswer answer);
   // `first`: the first operator, if two are required.

@@ -103,7 +103,7 @@ void ReplicaSet::Watch(size_t index) {
   RetryPause retry;
   Duration pause{};
   do {
-    const std::optional<ReplicaProblem> hindrance = Look(index);
+    const std::optional<ReplicaProblem> problem = Look(index);
     const std::optional<ReplicaProblem> why = WhyNoWork(index);
     const std::string remedy = why.has_value() ? why->remedy : "";
     const bool early =
@@ -113,9 +113,9 @@ void ReplicaSet::Watch(size_t index) {
       Tell(index, why);
     }
     pause = look_every_;
-    if (hindrance.has_value()) {
+    if (problem.has_value()) {
       pause = std::max(pause,
-                       retry.After(hindrance->needs_operator ? Trouble::kRefused : Trouble::kAway));
+                       retry.After(problem->needs_operator ? Trouble::kRefused : Trouble::kAway));
     } else {
       retry.Reset();
     }

@@ -34,8 +34,8 @@ class AdviceTest : public testing::Test {
   void Report(Fact kind, uint32_t round = 0) {
     Journal().facts.push_back({GidOf(0), kind, {.round = round}});
   }
-  Result<ResolutionPlan> Plan(const ResolutionRequest& wish) const {
-    return PlanResolution(evidence_.branches, wish, Advise(evidence_));
+  Result<ResolutionPlan> Plan(const ResolutionRequest& request) const {
+    return PlanResolution(evidence_.branches, request, Advise(evidence_));
   }
 
   const Gtrid gtrid_{.cluster = "test", .incarnation = 7, .epoch = 3, .seq = 10};
@@ -111,10 +111,10 @@ TEST_F(AdviceTest, AKnownOutcomeFillsAGapButOverridesNoProof) {
 
 #if defined(ASSENT_FAILPOINTS)
 TEST_F(AdviceTest, EachSeededBugAllowsAnUnsafeResolution) {
-  auto allowed_with = [&](Mutant mutant, const ResolutionRequest& wish) {
-    EXPECT_FALSE(Plan(wish).ok());
+  auto allowed_with = [&](Mutant mutant, const ResolutionRequest& request) {
+    EXPECT_FALSE(Plan(request).ok());
     const ScopedMutant bug(mutant);
-    EXPECT_TRUE(Plan(wish).ok());
+    EXPECT_TRUE(Plan(request).ok());
     Reset();
   };
   allowed_with(Mutant::kAdviceCommitsUnproven, {.commit = true});

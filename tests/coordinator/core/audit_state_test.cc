@@ -60,8 +60,8 @@ TEST(AuditState, AResolutionOutlastsItsRecordAndItsTransaction) {
   for (size_t i = 0; i < AuditState::kKeptMax + 1; ++i) {
     ASSERT_TRUE(acts.Add(Next(acts, Kind::kPause, "pg")));
   }
-  EXPECT_EQ(acts.ResolvedBefore(gtrid, acts.next_number(), /*wish=*/true), false);
-  EXPECT_EQ(acts.ResolvedBefore(gtrid, acts.next_number(), /*wish=*/false), true);
+  EXPECT_EQ(acts.ResolvedBefore(gtrid, acts.next_number(), /*commit=*/true), false);
+  EXPECT_EQ(acts.ResolvedBefore(gtrid, acts.next_number(), /*commit=*/false), true);
   EXPECT_EQ(acts.ResolvedBefore(gtrid, 2, true), true)
       << "of two at the same time the first counts";
   EXPECT_EQ(acts.ResolvedBefore(gtrid, 1, true), std::nullopt);

@@ -384,13 +384,13 @@ TEST_F(Locks, WhoeverWatchesHearsOfEachChange) {
 class Referee {
  public:
   void Asked(LockQueues::Call call, const std::string& name, const LockOwner& owner) {
-    const LockRequest wish(name, owner);
-    if (unanswered_[wish]++ == 0) waits_since_[wish] = call;
-    wishes_.emplace(call, wish);
+    const LockRequest request(name, owner);
+    if (unanswered_[request]++ == 0) waits_since_[request] = call;
+    requests_.emplace(call, request);
   }
   void Answered(const std::vector<LockQueues::Answer>& answers) {
     for (const LockQueues::Answer& answer : answers) {
-      if (auto wish = wishes_.extract(answer.call)) --unanswered_[wish.mapped()];
+      if (auto request = requests_.extract(answer.call)) --unanswered_[request.mapped()];
     }
   }
   void Renewed(uint64_t client, MonotonicTime now) { lasts_until_[client] = now + kLease; }
@@ -412,7 +412,7 @@ class Referee {
  private:
   using LockRequest = std::pair<std::string, LockOwner>;
 
-  std::map<LockQueues::Call, LockRequest> wishes_;  // Of the calls without an answer.
+  std::map<LockQueues::Call, LockRequest> requests_;  // Of the calls without an answer.
   std::map<LockRequest, int> unanswered_;
   std::map<LockRequest, LockQueues::Call> waits_since_;
   std::map<uint64_t, MonotonicTime> lasts_until_;  // By client.

@@ -22,8 +22,9 @@ KnownBranch Branch(const std::string& resource, AgentAnswer answer, std::optiona
 }
 
 // "roll back", "commit" or "-" for each branch, or why not.
-std::string Planned(const std::vector<KnownBranch>& branches, const ResolutionRequest& wish = {}) {
-  const auto plan = PlanResolution(branches, wish);
+std::string Planned(const std::vector<KnownBranch>& branches,
+                    const ResolutionRequest& request = {}) {
+  const auto plan = PlanResolution(branches, request);
   if (!plan.ok()) return std::string(CodeName(plan.status().code()));
   std::string text;
   for (const BranchPlan& branch : plan->branches) {

@@ -39,9 +39,10 @@ class OperatorsTest : public DriverTest {
   }
   Pending<ResolveAnswer> Resolve(FakeAgent& agent, const Gid& gid, const std::string& plan,
                                  const std::string& who, bool commit = false) {
-    ResolveCall call{.gtrid = gid.gtrid, .wish = {.commit = commit}, .plan = plan, .by = By(who)};
-    call.wish.break_atomicity = break_atomicity_;
-    call.wish.known_outcome = true;
+    ResolveCall call{
+        .gtrid = gid.gtrid, .request = {.commit = commit}, .plan = plan, .by = By(who)};
+    call.request.break_atomicity = break_atomicity_;
+    call.request.known_outcome = true;
     call.by.named = who != kUnnamed;
     auto answer = Post<ResolveAnswer>(std::move(call));
     for (const link::InspectAsked& asked : std::exchange(agent.told.inspects, {})) {

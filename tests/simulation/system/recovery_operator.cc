@@ -137,9 +137,9 @@ void RecoveryOperator::Handle(const coordinator::Orphan& orphan) {
   call.gtrid = orphan.gid.gtrid;
   if (timeline.Chance(300)) call.only = orphan.gid.bqual;
   if (!calm_ && timeline.Chance(guesses_)) {
-    call.wish.commit = timeline.Chance(500);
+    call.request.commit = timeline.Chance(500);
   } else if (advised == Advice::Kind::kCommit || advised == Advice::Kind::kRollBack) {
-    call.wish.commit = advised == Advice::Kind::kCommit;
+    call.request.commit = advised == Advice::Kind::kCommit;
   } else {
     return;
   }
@@ -150,7 +150,7 @@ void RecoveryOperator::Handle(const coordinator::Orphan& orphan) {
 void RecoveryOperator::Resolve(const coordinator::ResolveCall& call) {
   world_.timeline.Trace([&] {
     return std::string("operator: ") + (call.plan.empty() ? "plans " : "orders ") +
-           (call.wish.commit ? "commit of " : "rollback of ") + Short(call.gtrid);
+           (call.request.commit ? "commit of " : "rollback of ") + Short(call.gtrid);
   });
   Ask<coordinator::ResolveAnswer>(call, [this, call](const auto& answer) {
     if (call.plan.empty() && !answer.plan.empty()) {

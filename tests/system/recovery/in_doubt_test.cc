@@ -177,9 +177,9 @@ TEST_F(InDoubt, AGtridWithASlipEndsNothing) {
   const std::string meant = OfALostGroup(Deployment::kCluster, 8);
   PrepareInPostgres(meant, "slip");
   ASSERT_TRUE(WaitHazard(meant));
-  for (const char* wish : {" --commit", " --rollback"}) {
+  for (const char* outcome : {" --commit", " --rollback"}) {
     const Ran ran =
-        Ctl("resolve " + OfALostGroup(Deployment::kCluster, 9) + wish + " --yes --reason test");
+        Ctl("resolve " + OfALostGroup(Deployment::kCluster, 9) + outcome + " --yes --reason test");
     EXPECT_EQ(ran.exit_code, 1) << ran.output;
     EXPECT_THAT(ran.output, HasSubstr("no database lists a prepared branch of it"));
   }

@@ -46,7 +46,7 @@ class BackupPointTest : public DriverTest {
   Pending<ResolveAnswer> CommitByHand(const Gid& gid, const std::string& plan) {
     Pending<ResolveAnswer> pending;
     driver_->Post(ResolveCall{.gtrid = gid.gtrid,
-                              .wish = {.commit = true, .known_outcome = true},
+                              .request = {.commit = true, .known_outcome = true},
                               .plan = plan,
                               .reply = pending.reply(),
                               .by = {.who = "anna", .named = true, .at_ms = 1'000}});

@@ -53,7 +53,7 @@ TEST_F(TracedTest, AnAbortIsGivenAtOnceWithItsCause) {
   EXPECT_EQ(traced_[0].outcome, Outcome::kAborted);
 }
 
-TEST_F(TracedTest, TheCallersWishIsRespected) {
+TEST_F(TracedTest, TheCallersSamplingDecisionIsRespected) {
   TraceContext unsampled = kCaller;
   unsampled.sampled = false;
   const BeginAnswer quiet = BeginBelow(unsampled);

@@ -73,7 +73,7 @@ class EvidenceTest : public DriverTest {
     return advice;
   }
   Pending<ResolveAnswer> Plan(bool commit) {
-    return Invoke<ResolveAnswer>(ResolveCall{.gtrid = lost_, .wish = {.commit = commit}});
+    return Invoke<ResolveAnswer>(ResolveCall{.gtrid = lost_, .request = {.commit = commit}});
   }
 
   Gtrid lost_;

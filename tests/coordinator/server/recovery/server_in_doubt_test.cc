@@ -50,7 +50,7 @@ class InDoubtTest : public DriverTest {
   }
   Pending<ResolveAnswer> Resolve(const Gid& gid, const std::string& plan = "") {
     return Post<ResolveCall, ResolveAnswer>(
-        {.gtrid = gid.gtrid, .only = gid.bqual, .wish = {.known_outcome = true}, .plan = plan});
+        {.gtrid = gid.gtrid, .only = gid.bqual, .request = {.known_outcome = true}, .plan = plan});
   }
 
   // The agent's database lists these; others that are asked about are not there.
