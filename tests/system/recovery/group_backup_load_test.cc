@@ -28,20 +28,20 @@ class GroupBackupUnderLoad : public BackupTest {
       EXPECT_EQ(CtlAtFirst({"forget", gtrid}).code, 0);
       return;
     }
-    // Rollback first: it must be refused for a transaction with a committed branch.
+    // Rollback first: it must be refused for a transaction with a committed branch. Both outcomes
+    // are refused while an agent misses the timeout of the inspection, as on a busy machine.
     std::string refusals;
-    for (const char* outcome : {"--rollback", "--commit"}) {
-      CtlAnswer answer;
-      // On a busy machine, an agent can miss the timeout of the inspection.
-      EXPECT_TRUE(WaitUntil([&] {
-        answer = CtlAtFirst({"resolve", gtrid, outcome, "--yes", "--reason", "restore"});
-        return answer.code == 0 ||
-               answer.output.find("evidence is incomplete") == std::string::npos;
-      }));
-      if (answer.code == 0) return;
-      refusals += answer.output;
-    }
-    ADD_FAILURE() << refusals;
+    const bool resolved = WaitUntil([&] {
+      refusals.clear();
+      for (const char* outcome : {"--rollback", "--commit"}) {
+        const CtlAnswer answer =
+            CtlAtFirst({"resolve", gtrid, outcome, "--yes", "--reason", "restore"});
+        if (answer.code == 0) return true;
+        refusals += answer.output;
+      }
+      return false;
+    });
+    EXPECT_TRUE(resolved) << refusals;
   }
 
   void LoseAndRestoreUnderLoad(const std::string& refusal);
