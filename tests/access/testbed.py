@@ -152,7 +152,8 @@ class Daemon:
 
     def metric(self, series: str) -> Optional[float]:
         """None while the server is starting, or has no such series."""
-        status, page = self.http("prometheus", "http_listen").fetch("/metrics")
+        # The port closes the connection if this process stalls for 2 s before it sends the request.
+        status, page = retry(lambda: self.http("prometheus", "http_listen").fetch("/metrics"))
         assert status in (200, 503), page
         return next((float(line.split()[-1]) for line in page.splitlines()
                      if line.startswith(f"assent_{series} ")), None)
