@@ -201,7 +201,9 @@ TEST_F(RecoveryTest, ManyInquiriesDoNotBreakTheLink) {
   options_.inquiry_age = std::chrono::minutes(10);
   StartAgent();
   ASSERT_TRUE(coordinator_->WaitServed(1));
-  EXPECT_TRUE(test_support::WaitUntil([&] { return coordinator_->inquiries_waiting() >= kMany; }));
+  // The scan is CPU-bound, and sanitizers slow it down. The wait ends before a periodic scan.
+  EXPECT_TRUE(test_support::WaitUntil(5 * test_support::kHangTimeout,
+                                      [&] { return coordinator_->inquiries_waiting() >= kMany; }));
 }
 
 // Bytes of a database without an encoding, and text of megabytes: said in a way that can be heard.
