@@ -246,7 +246,7 @@ class Kafka(Broker):
         records: List[Record] = []
         for partition in range(self._partitions[topic]):
             offset = 0
-            while batches := self._fetch(topic, partition, offset, 8 << 20):
+            while batches := self._fetch_with_retry(topic, partition, offset):
                 reader = _KafkaReader(batches)
                 while reader.tell() + 12 <= len(batches):
                     base, size = reader.take("qi")
@@ -258,6 +258,18 @@ class Kafka(Broker):
                     records += [batch.record(partition) for _ in range(count)]
                     offset = base + last + 1
         return records
+
+    def _fetch_with_retry(self, topic: str, partition: int, offset: int) -> bytes:
+        """A broker that stalls past its session timeout briefly stops leading its partitions."""
+        batches = b""
+
+        def fetched() -> bool:
+            nonlocal batches
+            batches = self._fetch(topic, partition, offset, 8 << 20)
+            return True
+
+        self._wait(fetched)
+        return batches
 
     def _fetch(self, topic: str, partition: int, offset: int, bytes_max: int) -> bytes:
         response = self._call(1, 4, b"".join([  # Fetch.
