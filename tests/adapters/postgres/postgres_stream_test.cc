@@ -173,7 +173,10 @@ TEST_F(PostgresStream, RowsOfAChangeComeInLittleMemoryToo) {
   EXPECT_EQ(sink.columns_calls, 1);
   EXPECT_LT(sink.memory_growth(), size_t{32} << 20) << "of 150 MB";
   EXPECT_EQ(Execute(*session_, "SELECT count(*) FROM t").rows.at(0).at(0), Value(int64_t{150'000}));
-  // Who wants no more of them ends the branch, like anybody else.
+}
+
+TEST_F(PostgresStream, CancellingTheRowsOfAChangeLeavesTheSessionUsable) {
+  Execute(*session_, "INSERT INTO t SELECT n, n FROM generate_series(1, 150000) n");
   CollectingSink choosy;
   choosy.rows_wanted = 20'000;
   EXPECT_EQ(Stream("DELETE FROM t RETURNING k", choosy).error->code, "CANCELLED");
