@@ -9,13 +9,14 @@ import ssl
 import subprocess
 import tempfile
 import uuid
-from contextlib import ExitStack, closing
+from contextlib import ExitStack
 from http.client import HTTPConnection, HTTPSConnection
 from pathlib import Path
 from typing import Any, Dict, List, NamedTuple, Optional, Set, Tuple
 from urllib.parse import urlsplit
 
 import cluster
+from metrics_page import read_metrics
 
 LONG_MS = int(1000 * cluster.HANG_TIMEOUT)
 _LONG_TIMEOUTS = dict.fromkeys(("join_wait_ms", "link_silence_max_ms", "prepare_timeout_ms",
@@ -30,12 +31,7 @@ def _toml(settings: Dict[str, Any]) -> str:
 
 def _metric(connection: HTTPConnection, name: str) -> int:
     """The sum over all labels; 0 if the server does not listen yet."""
-    try:
-        with closing(connection):
-            connection.request("GET", "/metrics")
-            page = connection.getresponse().read().decode()
-    except ConnectionError:
-        return 0
+    page = read_metrics(connection)
     return sum(map(int, re.findall(rf"^{name}(?:{{.*}})? (\d+)$", page, re.MULTILINE)))
 
 

@@ -9,13 +9,14 @@ import socket
 import subprocess
 import tempfile
 import uuid
-from contextlib import ExitStack, closing, suppress
+from contextlib import ExitStack, closing
 from http.client import HTTPConnection
 from pathlib import Path
-from typing import Any, Dict, Optional, Tuple
+from typing import Any, Dict, Tuple
 from urllib.parse import urlsplit
 
 from cluster import HANG_TIMEOUT, shared, wait_until
+from metrics_page import read_metrics
 
 COORDINATOR, AGENT = "assentd", "assent-agent"
 _LONG_MS = int(1000 * HANG_TIMEOUT)
@@ -25,10 +26,9 @@ def _toml(**settings: Any) -> str:
     return "".join(f"{key} = {json.dumps(value)}\n" for key, value in settings.items())
 
 
-def _http(address: str, path: str, body: Optional[str] = None) -> Tuple[int, str]:
+def _post(address: str, path: str, body: str) -> Tuple[int, str]:
     with closing(HTTPConnection(address, timeout=HANG_TIMEOUT)) as connection:
-        connection.request("POST" if body else "GET", path, body,
-                           {"Content-Type": "application/json"})
+        connection.request("POST", path, body, {"Content-Type": "application/json"})
         response = connection.getresponse()
         return response.status, response.read().decode()
 
@@ -95,14 +95,12 @@ class Solo:
 
     def metric(self, name: str, label: str = "") -> int:
         """The sum of the series that have this label; 0 if the coordinator is down."""
-        page = ""
-        with suppress(ConnectionError):
-            page = _http(self._metrics, "/metrics")[1]
+        page = read_metrics(HTTPConnection(self._metrics, timeout=HANG_TIMEOUT))
         series = re.findall(rf"^{name}({{.*}})? (\d+)$", page, re.M)
         return sum(int(value) for labels, value in series if label in labels)
 
     def post(self, path: str, body: Any) -> Tuple[int, Any]:
-        status, text = _http(self._api, path, json.dumps(body))
+        status, text = _post(self._api, path, json.dumps(body))
         return status, json.loads(text)
 
 
