@@ -19,7 +19,8 @@ target_include_directories(assent_test_paths PUBLIC ${PROJECT_SOURCE_DIR})
 target_compile_definitions(assent_test_paths PRIVATE
   ASSENT_SOURCE_DIR="${PROJECT_SOURCE_DIR}" ASSENT_BIN_DIR="${CMAKE_RUNTIME_OUTPUT_DIRECTORY}")
 
-add_library(assent_test_main OBJECT
+# Environments end in reverse order, so the stacks are registered after the wait for gRPC's threads.
+add_library(assent_test_main OBJECT ${PROJECT_SOURCE_DIR}/tests/support/leak_roots.cc
   ${PROJECT_SOURCE_DIR}/tests/support/leaks.cc ${PROJECT_SOURCE_DIR}/tests/support/test_main.cc)
 target_include_directories(assent_test_main PRIVATE ${PROJECT_SOURCE_DIR})
 target_link_libraries(assent_test_main PRIVATE GTest::gmock assent::warnings)
