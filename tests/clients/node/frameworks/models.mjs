@@ -10,7 +10,7 @@ import mysql from 'mysql2';
 import pg from 'pg';
 import {DataTypes, Sequelize} from 'sequelize';
 import {DataSource, EntitySchema} from 'typeorm';
-import {MARIADB_URL, POSTGRESQL_URL} from '../system/fixture.mjs';
+import {HANG_TIMEOUT_MS, MARIADB_URL, POSTGRESQL_URL} from '../system/fixture.mjs';
 
 const urlOf = (postgres) => postgres ? POSTGRESQL_URL : MARIADB_URL;
 const poolOf = (postgres, url) => postgres ? new pg.Pool({connectionString: url, max: 2}) :
@@ -80,4 +80,6 @@ export function withSequelize(postgres, url = urlOf(postgres), options = {}) {
   };
 }
 
-export const withSequelizeMariadb = () => withSequelize(false, MARIADB_URL.replace('mysql:', 'mariadb:'));
+// This driver's default connect timeout is one second, which a busy machine exceeds.
+export const withSequelizeMariadb = () => withSequelize(false, MARIADB_URL.replace('mysql:', 'mariadb:'),
+  {dialectOptions: {connectTimeout: HANG_TIMEOUT_MS}});

@@ -32,7 +32,8 @@ export const [POSTGRESQL_CLIENT, MYSQL_CLIENT] = ['postgresql', 'mysql'].map(gen
 /** @type {(postgres: boolean, url?: string, size?: number) => any} */
 export function withPrisma(postgres, url = process.env[postgres ? 'POSTGRESQL_URL' : 'MARIADB_URL'], size = 2) {
   const pool = postgres ? new pg.Pool({connectionString: url, max: size}) :
-    mariadb.createPool(`${url.replace('mysql:', 'mariadb:')}?connectionLimit=${size}&acquireTimeout=60000`);
+    mariadb.createPool(`${url.replace('mysql:', 'mariadb:')}?connectionLimit=${size}` +
+      '&acquireTimeout=60000&connectTimeout=60000&pingTimeout=60000');
   const {PrismaClient} = require(postgres ? POSTGRESQL_CLIENT : MYSQL_CLIENT);
   const db = new PrismaClient({adapter: new (postgres ? PrismaPg : PrismaMariaDb)(pool),
     transactionOptions: {maxWait: 60_000, timeout: 60_000}});
