@@ -56,11 +56,13 @@ class Wiretap:
                 data = source.recv(1 << 16)
                 if not data:
                     return
-                if source is client and len(data) > 5:  # Not a goodbye, which nobody waits for.
+                if source is client and len(data) > 5:  # Not a ping or a disconnect.
                     name = next(name for text, name in _NAMES if text in data)
                     self._requests.append(name)
                 (self.before if source is client else self.after).pop(name, lambda: None)()
                 (server if source is client else client).sendall(data)
+                if source is server:
+                    name = ""  # A pool's ping must not trigger the hooks of the previous request.
 
 
 def cut() -> None:
