@@ -143,7 +143,8 @@ class Driver:
     def kill(self) -> None:
         """Also kills a child that the driver has forked."""
         if self.process.returncode is None:
-            os.killpg(self.process.pid, signal.SIGKILL)
+            with suppress(ProcessLookupError):  # Another thread may have just reaped it.
+                os.killpg(self.process.pid, signal.SIGKILL)
             self.process.wait()
         assert self.process.stdin is not None
         with suppress(BrokenPipeError):

@@ -124,6 +124,8 @@ class ReleasedSessions(_HeldJoin):
 
 
 class LostService(_HeldJoin):
+    # This also applies to the caller: if it is slower, the agent terminates its MariaDB session.
+    # Each transaction therefore needs a new caller.
     settings = {"finish_grace_ms": 200}
 
     def test_agent_commits_for_a_killed_service(self) -> None:
@@ -148,7 +150,7 @@ class LostService(_HeldJoin):
         run(observer(self.variant),
             f"KILL {session}" if self.variant == MY else f"SELECT pg_terminate_backend({session})")
         self.commit(caller, "a")
-        self.commit(self.call(service, "b", caller)[0], "b")
+        self.commit(self.call(service, "b")[0], "b")
         self.assert_kept("ab", "ab")
 
 
@@ -168,7 +170,6 @@ class KilledService(_HeldJoin):
         tapped: Dict[str, Any] = (
             {"mariadb": {**mariadb, "port": tap.port}} if resource == MY else
             {"postgresql": url.replace(f":{port}/", f":{tap.port}/")})
-        caller = self.driver(self.servers())
         service = self.driver(self.servers(), **tapped,
                               lend={"size": 1, "held_max": 64, "hold_ms": LONG_MS})
 
@@ -177,30 +178,33 @@ class KilledService(_HeldJoin):
             service.process.wait()
             cut()
 
-        def start_call(row: str) -> None:
+        def start_call(row: str) -> Driver:
+            caller = self.driver(self.servers())
             caller.begin([other])
             caller.call("query", resource=other, sql=insert(row))
             service.join(caller, [resource])
-
-        def finish_call(row: str) -> None:
-            service.call("query", resource=resource, sql=insert(row))
-            service.finish()
-            caller.finish()
+            return caller
 
         # After this call the session votes for itself, so no agent sees its next branch.
-        start_call("a")
-        finish_call("a")
-        start_call("b")
+        caller = start_call("a")
+        service.call("query", resource=resource, sql=insert("a"))
+        service.finish()
+        caller.finish()
+        caller = start_call("b")
+        if request != "insert":
+            # This waits for the only connection, so a late COMMIT of "a" can't trigger the kill.
+            service.call("query", resource=resource, sql=insert("b"))
         (tap.before if when == "before" else tap.after)[request] = kill
         if request == "commit":
-            finish_call("b")
+            service.finish()
+            caller.finish()
             # A client that can't observe its pool may have released the branch instead.
             service.kill()
             self.assert_kept("ab", "ab")
             return
-        service.send("query", resource=resource, sql=insert("b"))
-        if request == "prepare":
-            service.receive()
+        if request == "insert":
+            service.send("query", resource=resource, sql=insert("b"))
+        else:
             service.send("return", value="")
         wait_until("the service is dead", lambda: service.process.returncode is not None)
         caller.fails("throw")
