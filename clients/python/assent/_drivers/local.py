@@ -14,6 +14,25 @@ from .postgresql import Postgresql
 _FORMAT_ID = 1095978572
 _RESOURCE = re.compile(r"[a-z][a-z0-9_]{0,31}")
 
+# MySQL ignores /*M! */. MariaDB with a binary log can't recover a one-phase XA COMMIT, so there
+# these write a commit marker and prepare. After a failure of XA_COMMIT, the session may hold a
+# prepared transaction, which an agent commits once the session has closed.
+XA_END = (
+    "/*M! BEGIN NOT ATOMIC DECLARE EXIT HANDLER FOR 1044, 1046, 1142, 1143, 1146, 1290, 1792 XA "
+    "END {xid}; BEGIN IF @@log_bin AND @@sql_log_bin AND CONCAT(@@read_only) IN ('0', 'OFF') THEN "
+    "SET @assent_before = IFNULL(@assent_writes, 0), @assent_writes = (SELECT SUM(variable_value) "
+    "FROM information_schema.session_status WHERE variable_name IN ('HANDLER_WRITE', "
+    "'HANDLER_UPDATE', 'HANDLER_DELETE')); IF @assent_writes <> @assent_before THEN EXECUTE "
+    "IMMEDIATE CONCAT('INSERT INTO assent_names (name, gid) VALUES (''{name}'', ''local ', "
+    "@@server_id, ' ', CONNECTION_ID(), ' ', UNIX_TIMESTAMP(), ''')'); SET @assent_writes = "
+    "@assent_writes + 1; END IF; END IF; */ XA END {xid} /*M! ; END; END */")
+XA_COMMIT = (
+    "/*M! IF @@log_bin AND @@sql_log_bin THEN BEGIN DECLARE EXIT HANDLER FOR 1399 DO 0; BEGIN IF "
+    "CONCAT(@@read_only) NOT IN ('0', 'OFF') THEN XA COMMIT {xid}; END IF; END; END; XA PREPARE "
+    "{xid}; BEGIN DECLARE EXIT HANDLER FOR SQLEXCEPTION SIGNAL SQLSTATE '08007' SET MYSQL_ERRNO = "
+    "1180, MESSAGE_TEXT = 'assent: the commit was interrupted, and its outcome is unknown'; BEGIN "
+    "XA COMMIT {xid}; END; END; ELSE */ XA COMMIT {xid} ONE PHASE /*M! ; END IF */")
+
 
 def new_local_name() -> str:
     return os.urandom(16).hex()
@@ -27,9 +46,9 @@ def xa_id(local_name: str, resource: str) -> str:
     return f"'{local_name}','{resource}',{_FORMAT_ID}"
 
 
-def xa_commit(xid: str, mariadb: bool) -> List[str]:
+def xa_commit(xid: str, local_name: str, mariadb: bool = False) -> List[str]:
     """The statements that commit a local transaction. MariaDB needs only one round trip."""
-    end, commit = f"XA END {xid}", f"XA COMMIT {xid} ONE PHASE"
+    end, commit = XA_END.format(xid=xid, name=local_name), XA_COMMIT.format(xid=xid)
     return [f"BEGIN NOT ATOMIC {end}; {commit}; END"] if mariadb else [end, commit]
 
 
@@ -84,15 +103,15 @@ class _Xa(LocalTransaction):
         await self._driver.run(self._io, f"XA START {self._xid}")
 
     async def end_work(self) -> None:
-        await self._driver.run(self._io, f"XA END {self._xid}")
+        await self._driver.run(self._io, XA_END.format(xid=self._xid, name=self.name))
 
     async def commit(self) -> bool:
-        await self._driver.run(self._io, f"XA COMMIT {self._xid} ONE PHASE")
+        await self._driver.run(self._io, XA_COMMIT.format(xid=self._xid))
         return True
 
     async def rollback(self) -> None:
         with suppress(Exception):  # It fails in a deadlock victim.
-            await self.end_work()
+            await self._driver.run(self._io, f"XA END {self._xid}")
         await self._driver.run(self._io, f"XA ROLLBACK {self._xid}")
 
 

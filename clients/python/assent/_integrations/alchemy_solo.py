@@ -57,7 +57,7 @@ class Solo:
             self._pooled.dbapi.commit()
             return
         try:
-            for sql in xa_commit(self._xid, self._pooled.dialect.is_mariadb):
+            for sql in xa_commit(self._xid, self._local_name, self._pooled.dialect.is_mariadb):
                 self._pooled.send_xa(sql)
         except Exception:
             with suppress(Exception):  # The pool then discards the connection.

@@ -6,7 +6,7 @@ from django import db
 from django.db.transaction import TransactionManagementError
 
 from .._branch.member import Member
-from .._drivers.local import new_local_name, xa_id
+from .._drivers.local import new_local_name, xa_commit, xa_id
 from .._drivers.screening import why_not_serializable
 from .._transaction.unit import Unit
 from .._transport.io import finish
@@ -188,7 +188,7 @@ class Membership:
             with self.wrapper.wrap_database_errors:
                 self.wrapper.driver_connection.commit()
         else:
-            self._send_both(f"XA END {self._xid}", f"XA COMMIT {self._xid} ONE PHASE")
+            self._send_both(*xa_commit(self._xid, self._local_name))
         self._broken = self.wrapper.errors_occurred = False
 
     def _send_both(self, first: str, second: str) -> None:
@@ -202,7 +202,7 @@ class Membership:
         with wrapper.wrap_database_errors:
             wrapper.driver_connection.query(f"{first}; {second}")
             if wrapper.driver_connection.next_result() != 0:
-                raise driver.OperationalError(f"there was no reply to {second}")
+                raise driver.OperationalError("there was no reply to XA COMMIT")
 
     @contextmanager
     def _outside_blocks(self) -> Iterator[None]:
