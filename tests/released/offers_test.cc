@@ -21,7 +21,7 @@ using test_support::TempDir;
 using testing::HasSubstr;
 
 using ReleaseAndProgram = std::tuple<std::string, std::string>;
-const auto kReleases = testing::Values("af61e5c", "f5977cc", "b9a1a7c");
+const auto kReleases = testing::Values("af61e5c", "f5977cc", "b9a1a7c", "83dad9e");
 
 std::string Offer(const std::string& release, const std::string& name) {
   return ReadFile(assent::tests::TestDataDir() + "/released/" + release + "/offers/" + name);

@@ -41,7 +41,8 @@ class OfflineBackup : public testing::Test {
 TEST_F(OfflineBackup, AccountsForEveryCommitAndChangesNothing) {
   for (const std::string sample :
        {"af61e5c/one", "af61e5c/three", "f5977cc/one", "f5977cc/three", "f5977cc/three-phase",
-        "f5977cc/groups", "b9a1a7c/one", "b9a1a7c/three", "b9a1a7c/three-phase"}) {
+        "f5977cc/groups", "b9a1a7c/one", "b9a1a7c/three", "b9a1a7c/three-phase", "83dad9e/one",
+        "83dad9e/three", "83dad9e/three-phase"}) {
     SCOPED_TRACE(sample);
     Unpack(sample);
     const std::string listing = "find data -printf '%p %s %T@ %C@\\n' | sort";

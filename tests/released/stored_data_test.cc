@@ -285,11 +285,12 @@ TEST_P(StoredGroups, OpenWithTheirPausesAndGetACatalog) {
 const Release kFirst{"af61e5c", false, {"one", "three", "etcd"}};
 const Release kSecond{"f5977cc", true, {"one", "three", "etcd", "three-phase", "groups"}};
 const Release kThird{"b9a1a7c", true, {"one", "three", "etcd", "three-phase"}};
+const Release kFourth{"83dad9e", true, {"one", "three", "etcd", "three-phase"}};
 INSTANTIATE_TEST_SUITE_P(Released, StoredGroups, testing::Values(kSecond),
                          testing::PrintToStringParamName());
-INSTANTIATE_TEST_SUITE_P(Released, StoredData, testing::Values(kFirst, kSecond, kThird),
+INSTANTIATE_TEST_SUITE_P(Released, StoredData, testing::Values(kFirst, kSecond, kThird, kFourth),
                          testing::PrintToStringParamName());
-INSTANTIATE_TEST_SUITE_P(Released, StoredThreePhaseData, testing::Values(kSecond, kThird),
+INSTANTIATE_TEST_SUITE_P(Released, StoredThreePhaseData, testing::Values(kSecond, kThird, kFourth),
                          testing::PrintToStringParamName());
 
 }  // namespace
