@@ -4,12 +4,13 @@ import {once} from 'node:events';
 import {readFileSync} from 'node:fs';
 import {test} from 'node:test';
 import {kindsIn, whyNotSerializable} from '../../../clients/node/dist/branch/guards/sql.js';
+import {localTransaction} from '../../../clients/node/dist/branch/local-sql.js';
 import {driverFailure, hasCondition} from '../../../clients/node/dist/drivers/driver-errors.js';
 import {Client} from '../../../clients/node/dist/index.mjs';
 import {coordinator, refusal} from './servers.mjs';
 import './timeouts.mjs';
 
-/** @type {(name: string) => any[]} */
+/** @type {(name: string) => any} */
 const vectors = (name) => JSON.parse(readFileSync(new URL(`../vectors/${name}.json`, import.meta.url), 'utf8'));
 
 /** An error as pg or mysql2 reports it. @type {(vector: {code: string, message: string}) => Error} */
@@ -17,6 +18,15 @@ function driverError({code, message}) {
   const [errno, sqlState = ''] = code.split('/');
   return Object.assign(new Error(message), [0, 5].includes(code.length) ? {code} : {errno: Number(errno), sqlState});
 }
+
+test('local commit', () => {
+  const {localName, statements} = localTransaction('stock', 'mysql');
+  const xid = `'${localName}','stock',1095978572`;
+  const {end, commit} = vectors('local_commit');
+  assert.deepEqual(statements.steps.commit,
+    [end, commit].map((text) => text.replaceAll('{xid}', xid).replaceAll('{name}', localName)));
+  assert.deepEqual(statements.abandon, [`XA END ${xid}`, `XA ROLLBACK ${xid}`]);
+});
 
 test('database errors', () => {
   const all = vectors('errors');

@@ -7,6 +7,24 @@ import type {Registered} from './branch-sql.js';
 
 const XA_FORMAT = 1095978572;
 
+// MySQL ignores /*M! */. MariaDB with a binary log cannot recover a one-phase XA COMMIT, so there these write a commit
+// marker and prepare. After a failure of xaCommit, the session may hold a prepared transaction, which an agent commits
+// once the session has closed.
+const xaEnd = (xid: string, name: string): string =>
+  `/*M! BEGIN NOT ATOMIC DECLARE EXIT HANDLER FOR 1044, 1046, 1142, 1143, 1146, 1290, 1792 XA END ${xid}; BEGIN IF ` +
+  "@@log_bin AND @@sql_log_bin AND CONCAT(@@read_only) IN ('0', 'OFF') THEN SET @assent_before = " +
+  'IFNULL(@assent_writes, 0), @assent_writes = (SELECT SUM(variable_value) FROM information_schema.session_status ' +
+  "WHERE variable_name IN ('HANDLER_WRITE', 'HANDLER_UPDATE', 'HANDLER_DELETE')); IF @assent_writes <> " +
+  `@assent_before THEN EXECUTE IMMEDIATE CONCAT('INSERT INTO assent_names (name, gid) VALUES (''${name}'', ''local ` +
+  "', @@server_id, ' ', CONNECTION_ID(), ' ', UNIX_TIMESTAMP(), ''')'); SET @assent_writes = @assent_writes + 1; " +
+  `END IF; END IF; */ XA END ${xid} /*M! ; END; END */`;
+const xaCommit = (xid: string): string =>
+  '/*M! IF @@log_bin AND @@sql_log_bin THEN BEGIN DECLARE EXIT HANDLER FOR 1399 DO 0; BEGIN IF CONCAT(@@read_only) ' +
+  `NOT IN ('0', 'OFF') THEN XA COMMIT ${xid}; END IF; END; END; XA PREPARE ${xid}; BEGIN DECLARE EXIT HANDLER FOR ` +
+  "SQLEXCEPTION SIGNAL SQLSTATE '08007' SET MYSQL_ERRNO = 1180, MESSAGE_TEXT = 'assent: the commit was interrupted, " +
+  `and its outcome is unknown'; BEGIN XA COMMIT ${xid}; END; END; ELSE */ XA COMMIT ${xid} ONE PHASE /*M! ; END IF ` +
+  '*/';
+
 const NO_STATEMENTS = BranchStatements.decode(Buffer.alloc(0));
 const NO_STEPS = BranchSteps.decode(Buffer.alloc(0));
 
@@ -37,7 +55,7 @@ export function localTransaction(resource: string, family: Driver['family']): Re
   const xid = `'${localName}','${resource}',${XA_FORMAT}`;
   return {gid: '', kind: 'mysql', localName, statements: {
     ...NO_STATEMENTS, begin: [`XA START ${xid}`], abandon: [`XA END ${xid}`, `XA ROLLBACK ${xid}`],
-    steps: {...NO_STEPS, tiedToSession: true, commit: [`XA END ${xid}`, `XA COMMIT ${xid} ONE PHASE`]},
+    steps: {...NO_STEPS, tiedToSession: true, commit: [xaEnd(xid, localName), xaCommit(xid)]},
   }};
 }
 

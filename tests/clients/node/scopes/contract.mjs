@@ -140,7 +140,7 @@ export function contract(create, resource) {
       for (const id of [1, 2, 3, 4]) await client.scope({bank_my: source}, (all) => add(id, all.bank_my));
       const trips = relay.take();
       const count = (name) => trips.filter((one) => one === name).length;
-      assert.deepEqual(['BEGIN', 'XA END', 'COMMIT PREPARED'].map(count), [4, 0, 4]);
+      assert.deepEqual(['BEGIN', 'local XA END', 'local COMMIT'].map(count), [4, 0, 4]);
       assert(count('version') <= 2, 'the pool has two connections');
     });
     return;

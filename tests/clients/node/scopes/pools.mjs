@@ -89,7 +89,7 @@ for (const first of RESOURCES) {
     const {source} = await open(t, withPool, first, relay.url);
     const work = t.mock.fn(async (all) => {
       await all[first].query(insert(1));
-      relay.at(first === 'bank_pg' ? 'other' : 'COMMIT PREPARED', ({loseReply}) => loseReply());
+      relay.at(first === 'bank_pg' ? 'other' : 'local COMMIT', ({loseReply}) => loseReply());
     });
     await assert.rejects(client.scope({[first]: source}, work, {attempts: 3}), /Connection (terminated|lost)/);
     assert.equal(work.mock.callCount(), 1);
@@ -119,7 +119,7 @@ test('localFirst: a COMMIT that MariaDB refuses is an abort, not an unknown outc
   const {source, add} = await open(t, withPool, 'bank_my', relay.url);
   await assert.rejects(client.transaction({localFirst: true, connections: {bank_my: source}}, async (tx) => {
     await add(1, tx.connections.bank_my);
-    relay.at('COMMIT PREPARED', ({sendEdited}) => sendEdited('XA END', 'XA BAD'));
+    relay.at('local COMMIT', ({sendEdited}) => sendEdited('XA END', 'XA BAD'));
   }), ABORTED);
   await assertKept('bank_my', []);
 });
@@ -132,7 +132,7 @@ test('localFirst: a lost reply to a COMMIT that took effect on MariaDB is an unk
   const options = {localFirst: true, attempts: 3, connections: {bank_my: source}};
   await assert.rejects(client.transaction(options, async (tx) => {
     await add(1, tx.connections.bank_my);
-    relay.at('COMMIT PREPARED', ({loseReply}) => loseReply());
+    relay.at('local COMMIT', ({loseReply}) => loseReply());
   }), UNKNOWN);
   await assertKept('bank_my', [1]);
 });

@@ -5,6 +5,8 @@ import pg from 'pg';
 import {ignore} from './fixture.mjs';
 
 const NAMES = Object.entries({
+  // The texts of a local commit contain several of the other patterns.
+  'local COMMIT': /ONE PHASE/, 'local XA END': /@assent_writes/,
   'PREPARE': /PREPARE TRANSACTION|XA PREPARE/, 'COMMIT PREPARED': /COMMIT PREPARED|XA COMMIT/, 'COMMIT': /; COMMIT/,
   'ROLLBACK': /ROLLBACK/, 'BEGIN': /BEGIN|XA START/, 'check': /pg_current_xact_id/, 'work': /items/,
   'mark': /assent.mark/, 'id': / AS id/, 'primary': /is not the primary/, 'status': / AS busy/,
