@@ -6,7 +6,7 @@ from unittest import mock
 
 import assent
 import fake
-from assent._drivers import database_errors, screening
+from assent._drivers import database_errors, local, screening
 from assent._generated.database_errors import Condition, Phase
 from assent.v1 import batch_service_pb2
 from assent.v1 import transaction_service_pb2 as api
@@ -31,6 +31,10 @@ class DriverError(Exception):
         number, slash, state = code.partition("/")
         numbered = slash or len(code) == 4
         self.errno, self.sqlstate = int(number) if numbered else None, state if numbered else code
+
+
+def test_local_commit() -> None:
+    assert vectors("local_commit") == {"end": local.XA_END, "commit": local.XA_COMMIT}
 
 
 def test_errors() -> None:

@@ -258,6 +258,9 @@ class Member(OwnBranch):
         except Exception as error:
             log.info("%s: its connection could not roll back: %s", self.resource, error)
             await self._close()
+        except BaseException:  # A failed commit may have left the session prepared.
+            await self._close()
+            raise
         else:
             await self._give_back(None)
 

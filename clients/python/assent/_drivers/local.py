@@ -52,6 +52,12 @@ def xa_commit(xid: str, local_name: str, mariadb: bool = False) -> List[str]:
     return [f"BEGIN NOT ATOMIC {end}; {commit}; END"] if mariadb else [end, commit]
 
 
+def xa_rollback(xid: str, send: Callable[[str], None]) -> None:
+    with suppress(Exception):  # It fails in a deadlock victim, and after a failed commit.
+        send(f"XA END {xid}")
+    send(f"XA ROLLBACK {xid}")
+
+
 class Ends(NamedTuple):
     """A framework's own calls that end a PostgreSQL transaction which it has begun."""
 

@@ -3,7 +3,8 @@ unit would cost them as much time as their statements."""
 from contextlib import suppress
 from typing import Callable
 
-from .._drivers.local import new_local_name, xa_commit, xa_id
+from .._drivers.detection import driver_of
+from .._drivers.local import new_local_name, xa_commit, xa_id, xa_rollback
 from .._transaction.unit import Unit
 from .alchemy_member import KEY, Membership, Pooled, Scope
 
@@ -60,10 +61,18 @@ class Solo:
             for sql in xa_commit(self._xid, self._local_name, self._pooled.dialect.is_mariadb):
                 self._pooled.send_xa(sql)
         except Exception:
-            with suppress(Exception):  # The pool then discards the connection.
-                self.roll_back()
+            self._roll_back_or_close()
             raise
         del self._pooled.info[KEY]
+
+    def _roll_back_or_close(self) -> None:
+        """The session may be prepared, and the pool would run its reset listeners on it."""
+        try:
+            self.roll_back()
+        except Exception:
+            self.discarded = True
+            with suppress(Exception):
+                driver_of(self._pooled.driver).terminate()
 
     def skip_reset(self) -> None:
         """After commit(), if the Session returns the connection without calling the application.
@@ -75,9 +84,7 @@ class Solo:
         if self.lost:
             return
         if self._xid:
-            with suppress(Exception):  # It fails in a deadlock victim.
-                self._pooled.send_xa(f"XA END {self._xid}")
-            self._pooled.send_xa(f"XA ROLLBACK {self._xid}")
+            xa_rollback(self._xid, self._pooled.send_xa)
         else:
             self._pooled.dbapi.rollback()
         del self._pooled.info[KEY]

@@ -6,7 +6,7 @@ from django import db
 from django.db.transaction import TransactionManagementError
 
 from .._branch.member import Member
-from .._drivers.local import new_local_name, xa_commit, xa_id
+from .._drivers.local import new_local_name, xa_commit, xa_id, xa_rollback
 from .._drivers.screening import why_not_serializable
 from .._transaction.unit import Unit
 from .._transport.io import finish
@@ -188,7 +188,12 @@ class Membership:
             with self.wrapper.wrap_database_errors:
                 self.wrapper.driver_connection.commit()
         else:
-            self._send_both(*xa_commit(self._xid, self._local_name))
+            try:
+                self._send_both(*xa_commit(self._xid, self._local_name))
+            except db.Error:
+                with suppress(db.Error):  # Closing the session would not undo an XA PREPARE.
+                    xa_rollback(self._xid, self._send)
+                raise
         self._broken = self.wrapper.errors_occurred = False
 
     def _send_both(self, first: str, second: str) -> None:

@@ -32,9 +32,9 @@ assert not sys.modules["assent._branch.patching"]._wrapped
 """
 
 
-def run(*arguments: str, **variables: str) -> None:
-    ran = subprocess.run([sys.executable, *arguments, "--confcutdir=.."], text=True, timeout=600,
-                         cwd=HERE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+def run(*arguments: str, wrapper: str = "env", **variables: str) -> None:
+    ran = subprocess.run([wrapper, sys.executable, *arguments, "--confcutdir=.."], text=True,
+                         timeout=600, cwd=HERE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
                          env={**shared().child_environment(), **variables})
     assert ran.returncode == 0, ran.stdout
 
@@ -45,6 +45,10 @@ def test_backends() -> None:
 
 def test_backends_on_the_other_drivers() -> None:
     run("django_other_drivers.py", ASSENT_TEST_DJANGO_SUITE="django_backend_suite.py")
+
+
+def test_local_commits_with_a_binary_log() -> None:
+    run("-m", "pytest", "-x", "local_commit_suite.py", wrapper="../../with-binlog")
 
 
 def test_atomic_requests_without_the_middleware_are_refused() -> None:

@@ -12,8 +12,8 @@ HERE = Path(__file__).parent
 
 
 class Released(EntriesTest):
-    release = "b9a1a7c"
-    minimum_python = (3, 11)
+    release = "83dad9e"
+    minimum_python = (3, 9)
 
     def aborted(self, cause: str) -> str:
         return f"^aborted {cause} "
@@ -83,9 +83,13 @@ class Released(EntriesTest):
         self.assert_kept("", "")
 
 
+class BeforePromotion(Released):
+    release = "b9a1a7c"
+    minimum_python = (3, 11)
+
+
 class BeforeTrackedJoins(Released):
     release = "f5977cc"
-    minimum_python = (3, 9)
 
     def aborted(self, cause: str) -> str:
         return "^aborted UNSPECIFIED retryable=False"

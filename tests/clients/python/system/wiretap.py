@@ -6,7 +6,8 @@ from contextlib import suppress
 from typing import Callable, Dict, List
 
 # The first text that a request contains gives it its name.
-_NAMES = ((b"PREPARE TRANSACTION", "prepare"), (b"XA PREPARE", "prepare"),
+_NAMES = ((b"ONE PHASE", "commit"), (b"@assent_writes", "end"),
+          (b"PREPARE TRANSACTION", "prepare"), (b"XA PREPARE", "prepare"),
           (b"COMMIT PREPARED", "commit"), (b"XA COMMIT", "commit"), (b"; COMMIT", "local-commit"),
           (b"pg_current_xact_id", "check"), (b"SAVEPOINT", "savepoint"), (b"ROLLBACK", "rollback"),
           (b"BEGIN", "begin"), (b"XA START", "begin"), (b"XA END", "end"), (b"INSERT", "insert"),
@@ -18,11 +19,12 @@ _NAMES = ((b"PREPARE TRANSACTION", "prepare"), (b"XA PREPARE", "prepare"),
 
 class Wiretap:
     """`before` and `after` map the name of a request to a function. It is called once, before the
-    request or its reply is passed on, and may call cut()."""
+    request or its reply is passed on, and may call cut(). `edit` may change each request."""
 
     def __init__(self, port: int) -> None:
         self.before: Dict[str, Callable[[], object]] = {}
         self.after: Dict[str, Callable[[], object]] = {}
+        self.edit: Callable[[bytes], bytes] = lambda request: request
         self.connections = 0
         self._target = ("127.0.0.1", port)
         self._requests: List[str] = []
@@ -59,6 +61,7 @@ class Wiretap:
                 if source is client and len(data) > 5:  # Not a ping or a disconnect.
                     name = next(name for text, name in _NAMES if text in data)
                     self._requests.append(name)
+                    data = self.edit(data)
                 (self.before if source is client else self.after).pop(name, lambda: None)()
                 (server if source is client else client).sendall(data)
                 if source is server:
