@@ -4,12 +4,13 @@ import atexit
 import functools
 import itertools
 import os
+import selectors
 import shutil
 import signal
 import socket
 import subprocess
 from abc import abstractmethod
-from contextlib import ExitStack, closing
+from contextlib import ExitStack
 from pathlib import Path
 from typing import Any, Dict, List, Optional, Set, Type
 
@@ -67,7 +68,8 @@ class Database(Server):
         """The counters that grow with the log."""
 
     @abstractmethod
-    def connect_as_application(self, timeout: int = int(HANG_TIMEOUT)) -> Any: ...
+    def connect_as_application(self, timeout: int = int(HANG_TIMEOUT),
+                               user: str = "ordinary") -> Any: ...
 
     @abstractmethod
     def dump(self) -> bytes: ...
@@ -81,6 +83,24 @@ class Database(Server):
     def shut_down(self) -> None:
         assert self._process is not None
         self._process.send_signal(signal.SIGINT if self.kind == "postgresql" else signal.SIGTERM)
+        self._process.wait(HANG_TIMEOUT)
+
+    def kill(self) -> None:
+        """Sends SIGKILL to every process of the server, and waits until all have exited."""
+        assert self._process is not None
+        pid = self._process.pid
+        self._process.send_signal(signal.SIGSTOP)  # It must neither start nor reap a child now.
+        os.waitpid(pid, os.WUNTRACED)
+        listed = Path(f"/proc/{pid}/task/{pid}/children").read_text().split()
+        children = [os.pidfd_open(int(child)) for child in listed]
+        for child in children:
+            signal.pidfd_send_signal(child, signal.SIGKILL)
+        for child in children:
+            with selectors.DefaultSelector() as selector:
+                selector.register(child, selectors.EVENT_READ)
+                assert selector.select(HANG_TIMEOUT)
+            os.close(child)
+        self._process.kill()
         self._process.wait(HANG_TIMEOUT)
 
     def restore(self, backup: Path) -> None:
@@ -206,8 +226,9 @@ class PostgresqlDatabase(Database, Postgresql):
         connection.autocommit = True
         return connection
 
-    def connect_as_application(self, timeout: int = int(HANG_TIMEOUT)) -> Any:
-        return psycopg2.connect(host=self.machine.address, port=self.port, user="ordinary",
+    def connect_as_application(self, timeout: int = int(HANG_TIMEOUT),
+                               user: str = "ordinary") -> Any:
+        return psycopg2.connect(host=self.machine.address, port=self.port, user=user,
                                 dbname="bank", connect_timeout=timeout, keepalives_idle=1,
                                 keepalives_interval=1, tcp_user_timeout=1000 * timeout)
 
@@ -225,7 +246,7 @@ class MysqlFamilyDatabase(Database, MysqlFamily):
     agent_options = {"witness": True}
     source: str  # The server's word for a primary.
     options: List[str]
-    _commands: Dict[str, List[str]] = {}
+    _commands: Dict[type, List[str]] = {}
 
     @abstractmethod
     def _replicate(self, primary: Database) -> None: ...
@@ -235,7 +256,7 @@ class MysqlFamilyDatabase(Database, MysqlFamily):
 
     def initialize(self) -> None:
         self.data.rmdir()
-        self._commands[self.kind] = self.install()
+        self._commands[type(self)] = self.install()
         script = self.directory / "init.sql"
         script.write_text("CREATE USER privileged;\nCREATE DATABASE bank;\n"
                           "GRANT ALL ON *.* TO privileged WITH GRANT OPTION;\n")
@@ -247,7 +268,7 @@ class MysqlFamilyDatabase(Database, MysqlFamily):
 
     def boot(self, *options: str, synchronous: bool = False, hidden: bool = False) -> None:
         semi_sync = f"--rpl-semi-sync-{self.source}"
-        self.start(*self._commands[self.kind], *self.options, f"--datadir={self.data}",
+        self.start(*self._commands[type(self)], *self.options, f"--datadir={self.data}",
                    f"--tmpdir={self.directory}", f"--socket={self.directory}/socket",
                    f"--bind-address={self.machine.address}", f"--port={self.port}",
                    f"--server-id={self.server_id}", f"--skip-networking={hidden:d}",
@@ -266,10 +287,7 @@ class MysqlFamilyDatabase(Database, MysqlFamily):
 
     def take_over(self) -> None:
         def applied() -> bool:
-            with closing(self.connect()) as connection:
-                cursor = connection.cursor(pymysql.cursors.DictCursor)
-                cursor.execute("SHOW REPLICA STATUS")
-                status = cursor.fetchone()
+            status = self.replica_status()
             assert not status["Last_SQL_Error"], status["Last_SQL_Error"]
             return self._has_applied(status)
 
@@ -299,8 +317,9 @@ class MysqlFamilyDatabase(Database, MysqlFamily):
         return pymysql.connect(unix_socket=path, user="privileged", ssl_disabled=True,
                                database="bank", autocommit=True, read_timeout=3 * HANG_TIMEOUT)
 
-    def connect_as_application(self, timeout: int = int(HANG_TIMEOUT)) -> Any:
-        return pymysql.connect(host=self.machine.address, port=self.port, user="ordinary",
+    def connect_as_application(self, timeout: int = int(HANG_TIMEOUT),
+                               user: str = "ordinary") -> Any:
+        return pymysql.connect(host=self.machine.address, port=self.port, user=user,
                                database="bank", connect_timeout=timeout, read_timeout=timeout,
                                ssl_disabled=True)
 
@@ -343,6 +362,14 @@ class MariadbDatabase(MysqlFamilyDatabase, Mariadb):
         return [int(self.value("SELECT @@gtid_binlog_pos").rpartition("-")[2])]
 
 
+class Mariadb11Database(MariadbDatabase):
+    def install(self) -> List[str]:
+        folder = os.environ["ASSENT_MARIADB11"]
+        self.call("cp", "-r", f"{folder}/data", "data")
+        return [f"{folder}/mariadbd", "--innodb-log-file-size=16M", "--log-slave-updates",
+                "--gtid-strict-mode"]
+
+
 class MysqlDatabase(MysqlFamilyDatabase, Mysql):
     source = "source"
     options = ["--plugin-load=semisync_source.so;semisync_replica.so", "--innodb-doublewrite=OFF",
@@ -366,6 +393,7 @@ class MysqlDatabase(MysqlFamilyDatabase, Mysql):
 
 KINDS: Dict[str, Type[Database]] = {
     "postgresql": PostgresqlDatabase, "mariadb": MariadbDatabase, "mysql": MysqlDatabase}
+SERVERS: Dict[str, Type[Database]] = {**KINDS, "mariadb11": Mariadb11Database}
 
 
 @functools.lru_cache(maxsize=None)
@@ -373,7 +401,7 @@ def template(kind: str, name: str) -> Path:
     """An empty database to restore. Each name has its own identity."""
     cleanup = ExitStack()
     try:
-        database = KINDS[kind](cleanup, Machine())
+        database = SERVERS[kind](cleanup, Machine())
         database.initialize()
         return database.data
     finally:

@@ -10,7 +10,7 @@ from typing import Any, Callable, Dict, List, Optional, Set, Tuple
 import assent
 from cluster import HANG_TIMEOUT, wait_until
 from connect import PATIENCE
-from copyable import KINDS, Database, template
+from copyable import SERVERS, Database, template
 from machines import Machine, Network
 from policies import BIN, toml
 from testbed import Daemon, Testbed, insert, unique
@@ -80,13 +80,13 @@ class Installation(Testbed):
         self.servers = [*self.nodes, *self.agents.values()]
 
     def _new_host(self, name: str, resource: str, kind: str, machine: Machine) -> Host:
-        database = KINDS[kind](self, machine)
+        database = SERVERS[kind](self, machine)
         agent = Daemon(self, "assent-agent", name, agent_id=name, coordinators=self.addresses,
                        listen=self.new_address(machine), http_listen=self.new_address(machine),
                        api_listen="")
         agent.wrapper = machine.wrapper
         agent.tables = "[[resource]]\n" + toml({
-            "name": resource, "kind": kind, "host": machine.address, "port": database.port,
+            "name": resource, "kind": database.kind, "host": machine.address, "port": database.port,
             "database": "bank", "user": "ordinary", **database.agent_options})
         return Host(database, agent)
 

@@ -8,7 +8,7 @@ import tempfile
 from abc import ABC, abstractmethod
 from contextlib import ExitStack, closing, suppress
 from pathlib import Path
-from typing import Any, List, Optional, Sequence, Set
+from typing import Any, Dict, List, Optional, Sequence, Set
 
 import psycopg2
 import pymysql
@@ -176,11 +176,14 @@ class MysqlFamily(Server):
         wait_until("the replica has caught up", lambda: self.has_replayed(old))
         self.run("STOP REPLICA", "RESET REPLICA ALL", "SET GLOBAL read_only = 0")
 
-    def check_replication(self) -> None:
+    def replica_status(self) -> Dict[str, Any]:
         with closing(self.connect()) as connection:
             cursor = connection.cursor(pymysql.cursors.DictCursor)
             cursor.execute("SHOW REPLICA STATUS")
-            status = cursor.fetchone()
+            return dict(cursor.fetchone())
+
+    def check_replication(self) -> None:
+        status = self.replica_status()
         error = status["Last_SQL_Error"] + status["Last_IO_Error"]
         assert not error, f"{error}\n{(self.directory / 'log').read_text()[-2000:]}"
 
