@@ -1,11 +1,12 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
-exports.asCompound = void 0;
+exports.asCompound = exports.isInterruption = void 0;
 exports.checkResourceName = checkResourceName;
 exports.localTransaction = localTransaction;
 exports.fillIn = fillIn;
 // The SQL of a transaction that no coordinator knows yet, and of its promotion (docs/internals/promotion.md).
 const node_crypto_1 = require("node:crypto");
+const driver_errors_js_1 = require("../drivers/driver-errors.js");
 const messages_js_1 = require("../generated/messages.js");
 const errors_js_1 = require("../values/errors.js");
 const XA_FORMAT = 1095978572;
@@ -24,6 +25,9 @@ const xaCommit = (xid) => '/*M! IF @@log_bin AND @@sql_log_bin THEN BEGIN DECLAR
     "SQLEXCEPTION SIGNAL SQLSTATE '08007' SET MYSQL_ERRNO = 1180, MESSAGE_TEXT = 'assent: the commit was interrupted, " +
     `and its outcome is unknown'; BEGIN XA COMMIT ${xid}; END; END; ELSE */ XA COMMIT ${xid} ONE PHASE /*M! ; END IF ` +
     '*/';
+/** xaCommit's own error, KILL QUERY or max_statement_time. It looks like a refusal, but may follow XA PREPARE. */
+const isInterruption = (error) => /^(1180|1317|1969)\//.test((0, driver_errors_js_1.codeOf)(error));
+exports.isInterruption = isInterruption;
 const NO_STATEMENTS = messages_js_1.BranchStatements.decode(Buffer.alloc(0));
 const NO_STEPS = messages_js_1.BranchSteps.decode(Buffer.alloc(0));
 const POSTGRESQL = { gid: '', kind: 'postgresql', statements: { ...NO_STATEMENTS, begin: ['BEGIN'], abandon: ['ROLLBACK'], steps: { ...NO_STEPS, commit: ['COMMIT'] } } };

@@ -3,6 +3,7 @@ Object.defineProperty(exports, "__esModule", { value: true });
 exports.Members = void 0;
 // The frameworks' transactions in one attempt of `client.scope`. They are nested, so that each framework's own context
 // applies to the body. All of them flush and reach COMMIT before the scope ends, and return from it afterwards.
+const local_sql_js_1 = require("../branch/local-sql.js");
 const member_js_1 = require("../transaction/member.js");
 const errors_js_1 = require("../values/errors.js");
 const patch_js_1 = require("../values/patch.js");
@@ -60,6 +61,8 @@ class Members {
         // Frameworks change the errors that they receive, so each gets its own.
         await this.#settle(this.#except(undecided ? this.#waiting : []), (one) => one === culprit ?
             one.member.branch?.commitError : new errors_js_1.AssentError(undecided ? 'UNKNOWN_OUTCOME' : 'ABORTED', (0, errors_js_1.messageOf)(error)));
+        if (error instanceof errors_js_1.UnknownOutcomeError && (0, local_sql_js_1.isInterruption)(culprit?.member.branch?.commitError))
+            return error;
         return (await culprit?.finished)?.error ?? error;
     }
     async #nest(tx, index) {

@@ -1,5 +1,6 @@
 // The SQL of a transaction that no coordinator knows yet, and of its promotion (docs/internals/promotion.md).
 import {randomBytes} from 'node:crypto';
+import {codeOf} from '../drivers/driver-errors.js';
 import type {Driver} from '../drivers/driver.js';
 import {BranchStatements, BranchSteps} from '../generated/messages.js';
 import {invalid} from '../values/errors.js';
@@ -24,6 +25,9 @@ const xaCommit = (xid: string): string =>
   "SQLEXCEPTION SIGNAL SQLSTATE '08007' SET MYSQL_ERRNO = 1180, MESSAGE_TEXT = 'assent: the commit was interrupted, " +
   `and its outcome is unknown'; BEGIN XA COMMIT ${xid}; END; END; ELSE */ XA COMMIT ${xid} ONE PHASE /*M! ; END IF ` +
   '*/';
+
+/** xaCommit's own error, KILL QUERY or max_statement_time. It looks like a refusal, but may follow XA PREPARE. */
+export const isInterruption = (error: unknown): boolean => /^(1180|1317|1969)\//.test(codeOf(error));
 
 const NO_STATEMENTS = BranchStatements.decode(Buffer.alloc(0));
 const NO_STEPS = BranchSteps.decode(Buffer.alloc(0));

@@ -1,5 +1,6 @@
 // The frameworks' transactions in one attempt of `client.scope`. They are nested, so that each framework's own context
 // applies to the body. All of them flush and reach COMMIT before the scope ends, and return from it afterwards.
+import {isInterruption} from '../branch/local-sql.js';
 import {Member} from '../transaction/member.js';
 import type {Transaction} from '../transaction/transaction.js';
 import {AbortedError, AssentError, invalid, messageOf, UnknownOutcomeError} from '../values/errors.js';
@@ -72,6 +73,7 @@ export class Members<T> {
     // Frameworks change the errors that they receive, so each gets its own.
     await this.#settle(this.#except(undecided ? this.#waiting : []), (one) => one === culprit ?
       one.member.branch?.commitError : new AssentError(undecided ? 'UNKNOWN_OUTCOME' : 'ABORTED', messageOf(error)));
+    if (error instanceof UnknownOutcomeError && isInterruption(culprit?.member.branch?.commitError)) return error;
     return (await culprit?.finished)?.error ?? error;
   }
 

@@ -6,13 +6,15 @@ from contextlib import asynccontextmanager, suppress
 from typing import Any, AsyncIterator, Callable, List, NamedTuple, Optional
 
 from .._transport.io import Io
-from ..errors import InvalidArgument
+from ..errors import InvalidArgument, OutcomeUnknown
 from .base import Driver, Status
+from .database_errors import Diagnosis
 from .mysql import Mysql
 from .postgresql import Postgresql
 
 _FORMAT_ID = 1095978572
 _RESOURCE = re.compile(r"[a-z][a-z0-9_]{0,31}")
+_INTERRUPTIONS = ("1180", "1317", "1969")  # XA_COMMIT's own error; KILL QUERY; max_statement_time.
 
 # MySQL ignores /*M! */. MariaDB with a binary log can't recover a one-phase XA COMMIT, so there
 # these write a commit marker and prepare. After a failure of XA_COMMIT, the session may hold a
@@ -56,6 +58,17 @@ def xa_rollback(xid: str, send: Callable[[str], None]) -> None:
     with suppress(Exception):  # It fails in a deadlock victim, and after a failed commit.
         send(f"XA END {xid}")
     send(f"XA ROLLBACK {xid}")
+
+
+def is_interruption(error: Optional[BaseException]) -> bool:
+    """Such an error of a commit looks like a refusal, but may follow XA PREPARE or XA COMMIT.
+    Unless a rollback has succeeded, a framework must not raise it in place of OutcomeUnknown."""
+    return error is not None and Diagnosis(error).code.partition("/")[0] in _INTERRUPTIONS
+
+
+def unknown_outcome(failure: Optional[BaseException]) -> OutcomeUnknown:
+    return OutcomeUnknown(f"the outcome of a local transaction is not known ({failure}). No "
+                          "coordinator has seen it: check the data before you repeat the work")
 
 
 class Ends(NamedTuple):

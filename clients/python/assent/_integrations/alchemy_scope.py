@@ -10,6 +10,7 @@ from sqlalchemy.engine import Connection
 
 from .._branch.scope import detached
 from .._drivers.database_errors import branch_failure, database_cause
+from .._drivers.local import is_interruption
 from .._transaction.unit import Unit
 from .._transport.io import finish
 from .._values import private
@@ -141,6 +142,8 @@ class OwnScope:
             self._commit()
         except (Aborted, OutcomeUnknown) as error:
             cause, dialects = database_cause(error), [one.dialect for one in self._memberships]
+            if isinstance(error, OutcomeUnknown) and is_interruption(cause):
+                raise
             if self.unit.local and len(dialects) == 1 and isinstance(
                     cause, dialects[0].loaded_dbapi.Error):
                 raise cause from None  # SQLAlchemy handles it as it does without Assent.

@@ -4,7 +4,8 @@ from contextlib import suppress
 from typing import Callable
 
 from .._drivers.detection import driver_of
-from .._drivers.local import new_local_name, xa_commit, xa_id, xa_rollback
+from .._drivers.local import (is_interruption, new_local_name, unknown_outcome, xa_commit, xa_id,
+                              xa_rollback)
 from .._transaction.unit import Unit
 from .alchemy_member import KEY, Membership, Pooled, Scope
 
@@ -13,7 +14,7 @@ _IDLE = 0  # PGTransactionStatusType
 
 
 class Solo:
-    """It stands in for a Membership. Its errors are the driver's."""
+    """It stands in for a Membership. Its errors are the driver's, or OutcomeUnknown."""
 
     unit = None
     discarded = reusable = False
@@ -60,8 +61,10 @@ class Solo:
         try:
             for sql in xa_commit(self._xid, self._local_name, self._pooled.dialect.is_mariadb):
                 self._pooled.send_xa(sql)
-        except Exception:
+        except Exception as error:
             self._roll_back_or_close()
+            if self.discarded and is_interruption(error):
+                raise unknown_outcome(error) from error
             raise
         del self._pooled.info[KEY]
 

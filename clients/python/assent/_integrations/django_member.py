@@ -6,7 +6,8 @@ from django import db
 from django.db.transaction import TransactionManagementError
 
 from .._branch.member import Member
-from .._drivers.local import new_local_name, xa_commit, xa_id, xa_rollback
+from .._drivers.local import (is_interruption, new_local_name, unknown_outcome, xa_commit, xa_id,
+                              xa_rollback)
 from .._drivers.screening import why_not_serializable
 from .._transaction.unit import Unit
 from .._transport.io import finish
@@ -182,7 +183,7 @@ class Membership:
             (_IDLE, _OPEN) if self.used else (_IDLE, _UNKNOWN))
 
     def commit_alone(self) -> None:
-        """Raises Django's errors."""
+        """Raises Django's errors, or OutcomeUnknown."""
         self._broken = True
         if self._postgresql:
             with self.wrapper.wrap_database_errors:
@@ -190,11 +191,18 @@ class Membership:
         else:
             try:
                 self._send_both(*xa_commit(self._xid, self._local_name))
-            except db.Error:
-                with suppress(db.Error):  # Closing the session would not undo an XA PREPARE.
-                    xa_rollback(self._xid, self._send)
+            except db.Error as error:
+                self._roll_back_after(error)
                 raise
         self._broken = self.wrapper.errors_occurred = False
+
+    def _roll_back_after(self, error: Exception) -> None:
+        """detach() closes the session, but that would not undo an XA PREPARE."""
+        try:
+            xa_rollback(self._xid, self._send)
+        except db.Error:
+            if is_interruption(error):
+                raise unknown_outcome(error) from error
 
     def _send_both(self, first: str, second: str) -> None:
         """In one round trip with mysqlclient, which allows several statements since 2.1."""

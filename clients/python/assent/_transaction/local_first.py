@@ -8,10 +8,10 @@ from .._branch import scope
 from .._branch.member import Member
 from .._branch.own_branch import OwnBranch, State
 from .._drivers.base import Driver
-from .._drivers.local import supports_local
+from .._drivers.local import supports_local, unknown_outcome
 from .._transport.io import finish
 from .._values.options import DEFAULT_TIMEOUT, BeginOptions
-from ..errors import Aborted, OutcomeUnknown
+from ..errors import Aborted
 from ..outcome import Abort, AbortCause, Outcome, Result
 from .beginning import Beginning
 from .shared import Shared
@@ -154,17 +154,12 @@ class LocalFirstCore(TransactionCore):
 
     def _say(self, result: Result) -> None:
         if self.local and result.unknown:
-            raise self._unknown() from self._commit_failure
+            raise unknown_outcome(self._commit_failure) from self._commit_failure
         if self._commit_failure is not None:
             raise self._aborted(result) from self._commit_failure
         super()._say(result)
 
-    def _unknown(self) -> OutcomeUnknown:
-        return OutcomeUnknown(
-            f"the outcome of a local transaction is not known ({self._commit_failure}). No "
-            "coordinator has seen it: check the data before you repeat the work")
-
     async def rollback(self) -> None:
         await super().rollback()
         if self.local and self.result is not None and self.result.unknown:
-            raise self._unknown() from self._commit_failure
+            raise unknown_outcome(self._commit_failure) from self._commit_failure

@@ -10,6 +10,7 @@ from django.db import IntegrityError
 
 from .._branch import scope as context
 from .._branch.patching import returns_coroutine
+from .._drivers.local import is_interruption
 from .._integrations.django_backend import ScopeMixin
 from .._integrations.django_errors import also, as_django_error, django_cause
 from .._integrations.django_member import aborted
@@ -53,7 +54,7 @@ def django_errors() -> Iterator[None]:
     except OutcomeUnknown as error:
         wrappers = databases(None).values()
         lost = None if error.gtrid or not uses_scopes(wrappers) else django_cause(error, wrappers)
-        if lost is None:
+        if lost is None or is_interruption(lost):
             raise
         raise lost from lost.__cause__  # As without Assent: no coordinator knows more.
 

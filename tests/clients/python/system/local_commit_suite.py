@@ -28,8 +28,9 @@ TAP = Wiretap(PORT)
 LOGIN: Dict[str, Any] = {"host": "127.0.0.1", "port": TAP.port, "user": "root"}
 RESERVED = ExitStack()
 NOWHERE = RESERVED.enter_context(stopped_server())
-FAIL_AFTER_PREPARE = {b"BEGIN XA COMMIT": b"BEGIN XA END   "}
-FAIL_ROLLBACK = {b"XA ROLLBACK": b"XA END     "}
+FAIL_AFTER_PREPARE = {b"BEGIN XA COMMIT": b"BEGIN XA END"}
+KILL_AFTER_PREPARE = {b"BEGIN XA COMMIT": b"BEGIN KILL QUERY CONNECTION_ID(); XA COMMIT"}
+FAIL_ROLLBACK = {b"XA ROLLBACK": b"XA END"}
 
 django_setup.configure(__name__, ASSENT={"COORDINATORS": NOWHERE}, DATABASES={"default": {
     "ENGINE": "assent.django.backends.mysql", "HOST": "127.0.0.1", "PORT": TAP.port, "NAME": "bank",
@@ -122,7 +123,7 @@ def record(edits: Dict[bytes, bytes]) -> List[bytes]:
         requests.append(request)
         for old, new in edits.items():
             request = request.replace(old, new)
-        return request
+        return (len(request) - 4).to_bytes(3, "little") + request[3:] if edits else request
 
     requests: List[bytes] = []
     TAP.edit = edit
@@ -170,20 +171,21 @@ class TestLocalCommit:
     def test_failure_after_prepare_is_rolled_back(self, way: str) -> None:
         record(FAIL_AFTER_PREPARE)
         transact = WAYS[way](self.stack)
-        with pytest.raises(Exception, match="its outcome is unknown"):
+        with pytest.raises(Exception, match="the commit was interrupted") as raised:
             transact(insert("a"))
+        assert not isinstance(raised.value, assent.OutcomeUnknown)
         record({})
         transact(insert("b"))
         self.assert_kept("b")
 
     @each_way
-    def test_prepared_session_is_closed_without_a_retry(self, way: str) -> None:
-        requests = record({**FAIL_AFTER_PREPARE, **FAIL_ROLLBACK})
+    @pytest.mark.parametrize("fault", [FAIL_AFTER_PREPARE, KILL_AFTER_PREPARE])
+    def test_prepared_session_is_closed(self, way: str, fault: Dict[bytes, bytes]) -> None:
+        requests = record({**fault, **FAIL_ROLLBACK})
         transact = WAYS[way](self.stack)
-        with pytest.raises(Exception, match="its outcome is unknown") as raised:
+        with pytest.raises(assent.OutcomeUnknown):
             transact(insert("a"))
         self.commit_as_agent(only_name(requests))
-        assert not isinstance(raised.value, assent.Aborted)
         assert b"XA ROLLBACK" in requests[-1]
         self.assert_kept("a")
 
