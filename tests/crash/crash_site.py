@@ -43,8 +43,8 @@ class Site(Installation):
                  **options: Any) -> None:
         if kind in _FETCHED and not os.environ.get(_FETCHED[kind]):
             raise unittest.SkipTest(f"{kind} could not be fetched")
-        super().__init__(kind, setup=tuple(_users(kind)), **{
-            "resend_interval_ms": 200, "resend_interval_max_ms": 500, **options})
+        options = {"resend_interval_ms": 200, "resend_interval_max_ms": 500, **options}
+        super().__init__(kind, setup=tuple(_users(kind)), **options)
         self.database: Database = self.primary.database
         self.replica: Database = self.standby.database
         self.replica_address = f"{self.replica.machine.address}:{self.replica.port}"
@@ -98,9 +98,10 @@ class Site(Installation):
 
     def restart(self, *options: str) -> None:
         self.database.boot(*options, synchronous=self._synchronous)
-        if isinstance(replica := self.replica, MysqlFamily):
+        if isinstance(self.replica, MysqlFamily):
+            status = self.replica.replica_status
             self.expect("the replica has reconnected", lambda: "Yes" in map(
-                replica.replica_status().get, ("Slave_IO_Running", "Replica_IO_Running")))
+                status().get, ("Slave_IO_Running", "Replica_IO_Running")))
 
     def problems(self) -> List[str]:
         """The messages of the `resource_problem` findings."""
@@ -114,6 +115,15 @@ class Site(Installation):
     def wait_for_replica(self) -> None:
         """Fails if replication has stopped."""
         self.expect("the replica has caught up", lambda: self.replica.has_replayed(self.database))
+
+    def describe(self) -> str:
+        """The state of both servers, for the message of a failure."""
+        lines = [f"binlog grants: {self.binlog_grants}", self.agent.log.read_text()[-3000:]]
+        for name, server in (("primary", self.database), ("replica", self.replica)):
+            log = (server.directory / "log").read_text(errors="replace").splitlines()
+            lines.append(f"prepared on the {name}: {server.prepared()}")
+            lines += [line for line in log if "Aborted connection" not in line][-10:]
+        return "\n".join(lines)
 
     def replica_differences(self) -> List[Any]:
         """The rows of the application that only one server has."""

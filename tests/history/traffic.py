@@ -19,7 +19,7 @@ _EXPECTED = (assent.Aborted, assent.OutcomeUnknown, assent.AlreadyCommitted, ass
              assent.AtomicityViolated, psycopg2.Error, pymysql.Error)
 
 
-def _is_open(connection: Any) -> bool:
+def is_open(connection: Any) -> bool:
     return bool(connection.open if hasattr(connection, "open") else not connection.closed)
 
 
@@ -55,7 +55,7 @@ class Worker:
                 name: cleanup.enter_context(closing(host.database.connect_as_application(TIMEOUT)))
                 for name, host in hosts.items()}
             # A commit succeeds even if its connection is lost after the decision.
-            while not stop.wait(_PAUSE) and all(map(_is_open, connections.values())):
+            while not stop.wait(_PAUSE) and all(map(is_open, connections.values())):
                 self._commit(client, connections, f"{self.way}-{unique()}")
                 self.commits += 1
                 self._full_speed.wait(_PAUSE_WHILE_SLOWED)
