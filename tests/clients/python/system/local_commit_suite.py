@@ -5,7 +5,7 @@ import os
 import re
 from contextlib import ExitStack, closing
 from functools import partial
-from typing import Any, Callable, Dict, Iterator, List
+from typing import Any, Callable, Dict, List
 from unittest import mock
 from urllib.parse import urlparse
 
@@ -22,7 +22,7 @@ from entries import execute, insert, require
 from outage import stopped_server
 from wiretap import Wiretap
 
-Transact = Callable[[str], object]  # Runs the statement in a local transaction.
+Transact = Callable[[str], Any]  # Runs the statement in a local transaction.
 PORT = urlparse(os.environ["MARIADB_URL"]).port or 0
 TAP = Wiretap(PORT)
 LOGIN: Dict[str, Any] = {"host": "127.0.0.1", "port": TAP.port, "user": "root"}
@@ -114,7 +114,13 @@ WAYS: Dict[str, Callable[[ExitStack], Transact]] = {
     "async session with a unit": partial(with_async_session, timeout=HANG_TIMEOUT),
     "django": with_django,
     "django with a unit": partial(with_django, timeout=HANG_TIMEOUT)}
-each_way = pytest.mark.parametrize("way", WAYS)
+
+
+def pytest_generate_tests(metafunc: Any) -> None:
+    if "way" in metafunc.fixturenames:
+        metafunc.parametrize("way", list(WAYS))
+    if "fault" in metafunc.fixturenames:
+        metafunc.parametrize("fault", [FAIL_AFTER_PREPARE, KILL_AFTER_PREPARE], ids=["end", "kill"])
 
 
 def record(edits: Dict[bytes, bytes]) -> List[bytes]:
@@ -136,14 +142,16 @@ def only_name(requests: List[bytes]) -> str:
 
 
 class TestLocalCommit:
-    @pytest.fixture(autouse=True)
-    def _observer(self) -> Iterator[None]:
+    def setup_method(self) -> None:
         self.my = pymysql.connect(**{**LOGIN, "port": PORT}, database="bank", autocommit=True)
-        with closing(self.my), ExitStack() as self.stack:
-            for sql in ("CREATE TABLE IF NOT EXISTS entries (v VARCHAR(40) PRIMARY KEY)",
-                        "DELETE FROM entries", "DELETE FROM assent_names"):
-                execute(self.my, sql)
-            yield
+        self.stack = ExitStack()
+        self.stack.callback(self.my.close)
+        for sql in ("CREATE TABLE IF NOT EXISTS entries (v VARCHAR(40) PRIMARY KEY)",
+                    "DELETE FROM entries", "DELETE FROM assent_names"):
+            execute(self.my, sql)
+
+    def teardown_method(self) -> None:
+        self.stack.close()
 
     def assert_kept(self, *values: str) -> None:
         assert not execute(self.my, "XA RECOVER")
@@ -155,7 +163,6 @@ class TestLocalCommit:
                      "WHERE db = 'bank' AND id <> CONNECTION_ID()"))
         execute(self.my, f"XA COMMIT {local.xa_id(name, 'bank_my')}")
 
-    @each_way
     def test_only_a_write_leaves_a_marker(self, way: str) -> None:
         requests, transact = record({}), WAYS[way](self.stack)
         transact(insert("a"))
@@ -167,7 +174,6 @@ class TestLocalCommit:
         assert execute(self.my, "SELECT name FROM assent_names") == [name.encode()]
         self.assert_kept("a")
 
-    @each_way
     def test_failure_after_prepare_is_rolled_back(self, way: str) -> None:
         record(FAIL_AFTER_PREPARE)
         transact = WAYS[way](self.stack)
@@ -178,8 +184,6 @@ class TestLocalCommit:
         transact(insert("b"))
         self.assert_kept("b")
 
-    @each_way
-    @pytest.mark.parametrize("fault", [FAIL_AFTER_PREPARE, KILL_AFTER_PREPARE])
     def test_prepared_session_is_closed(self, way: str, fault: Dict[bytes, bytes]) -> None:
         requests = record({**fault, **FAIL_ROLLBACK})
         transact = WAYS[way](self.stack)
