@@ -50,7 +50,7 @@ def start_async_client(stack: ExitStack) -> Any:
 
     run = stack.enter_context(closing(asyncio.new_event_loop())).run_until_complete
     client = run(make())
-    stack.callback(lambda: run(client.close()))
+    stack.callback(run, client.close())
     return client, run
 
 
@@ -88,7 +88,7 @@ def with_session(driver: str, stack: ExitStack, resets: bool = False, **options:
 def with_async_session(stack: ExitStack, **options: Any) -> Transact:
     engine = engine_of("aiomysql", require("sqlalchemy.ext.asyncio").create_async_engine)
     client, run = start_async_client(stack)
-    stack.callback(lambda: run(engine.dispose()))
+    stack.callback(run, engine.dispose())
     cls = assent.sqlalchemy.session_class(client, **options)
     return lambda sql: run(sa.util.greenlet_spawn(commit_session, cls, engine.sync_engine, sql))
 
