@@ -8,7 +8,7 @@ from typing import Any
 from sandbox import USER, SandboxTest
 from tools import ETCD, TOOLS, Failed, block, example, render, retry, run
 
-RELEASED = "b9a1a7c"
+RELEASED = ("b9a1a7c", "83dad9e")
 RELEASE = "assent deploy/helm/assent -n assent"
 UUID = example()["cluster"]["uuid"]
 
@@ -90,16 +90,18 @@ class ApiServerTest(SandboxTest):
         self.sh("helm uninstall assent -n assent")
 
     def upgrade_released_manifests(self) -> None:
-        run("git", "archive", "--prefix=old/", "-o", self.dir / "old.tar", RELEASED, "deploy")
-        self.sh("tar -xf old.tar")
+        for commit in RELEASED:
+            run("git", "archive", f"--prefix={commit}/", "-o", self.dir / "old.tar", commit,
+                "deploy")
+            self.sh("tar -xf old.tar")
         generations = []
-        for folder in ("old/deploy/kubernetes", "deploy/kubernetes"):
+        for folder in (f"{tree}/deploy/kubernetes" for tree in (*RELEASED, ".")):
             self.sh(f"""sed -i 's/change me.*/{UUID}/' {folder}/config.yaml
                 sed -i -E 's/(newTag: "|image: "?assent:)[0-9.]+/\\1same/' {folder}/{{k,agent/}}*
                 kubectl apply -k {folder}
                 kubectl -n shop apply -f {folder}/agent/orders.yaml""")
             generations.append(self.get("deployments,statefulsets,jobs", "generation"))
-        self.assertEqual(generations[0], generations[1], "the same image must restart no pod")
+            self.assertEqual(generations[0], generations[-1], "the same image must restart no pod")
 
     def adopt_manifests(self) -> None:
         before = self.get("deployments,statefulsets", "uid")

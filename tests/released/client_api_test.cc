@@ -147,7 +147,43 @@ TEST(ReleasedClient, OptionsKeepTheOrderOfTheirFields) {
   EXPECT_TRUE(commit.ack == Acknowledgement::kDecided && commit.retry_for == one);
 }
 
+TEST(ReleasedClient, OptionsOfLocalTransactionsKeepTheOrderOfTheirFields) {
+  ExpectNumberedFromZero({Dialect::kPostgres, Dialect::kMysql});
+  const milliseconds one(1), two(2), three(3);
+  const ClientOptions client{{"a"}, {}, one, one, one, {"b"}, two, 7, three};
+  EXPECT_TRUE(client.agents.at(0) == "b" && client.promotion_timeout == two &&
+              client.held_sessions_max == 7 && client.hold_timeout == three);
+  const LearnedAgentOptions learned{TlsOptions{}, one};
+  EXPECT_TRUE(learned.tls.has_value() && learned.retry_for == one);
+  const PlannedBranch planned{"a", std::nullopt, std::nullopt, Dialect::kMysql};
+  EXPECT_TRUE(planned.dialect == Dialect::kMysql);
+  const BeginOptions begin{one, "", "", {}, {}, "", false, false, {}, true};
+  EXPECT_TRUE(begin.local_first);
+  const Loan loan{[](bool) {}, [] { return true; }};
+  EXPECT_TRUE(loan.give_back != nullptr && loan.is_wanted());
+  const EnlistOptions enlist{std::nullopt, "", "", Dialect::kMysql, loan};
+  EXPECT_TRUE(enlist.dialect == Dialect::kMysql && enlist.loan.has_value());
+  const ScopeOptions scope{one, "a", "b", std::nullopt};
+  EXPECT_TRUE(scope.timeout == one && scope.label + scope.traceparent == "ab" && !scope.agent);
+}
+
 }  // namespace
+
+// The calls that 83dad9e added. Like the next function, it is only compiled and linked.
+void MakeReleasedScopeCalls(const Client& client, const AppSession& session) {
+  Is<Result<ClientOptions>>(ClientOptions::FromEnvironment());
+  Is<Result<Agent>>(client.Agents());
+  Is<Result<Agent>>(client.Agents(LearnedAgentOptions{}));
+  session.ReadPositions([] { return uint64_t{0}; });
+  Is<bool>(session.reads_positions() && session.warnings() == 0);
+  Scope scope = client.BeginScope();
+  scope = client.BeginScope(ScopeOptions{});
+  Is<WorkStatus>(scope.Use("pg", session));
+  Is<WorkStatus>(scope.Use("my", session, Dialect::kMysql));
+  Is<bool>(scope.Promote().value()->local() && scope.promoted());
+  Is<CommitResult>(scope.Commit());
+  Is<CommitResult>(scope.Rollback());
+}
 
 // It would need servers, which other tests have: here it is only compiled and linked.
 void MakeEveryReleasedCall(const AppSession& session) {

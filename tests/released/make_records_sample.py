@@ -2,8 +2,10 @@
 
 The archive has a folder ENGINE/FORM for each engine. In the form `log`, every record is in the log.
 The form `snapshot` continues that history until a snapshot holds its state and archived keys.
-Each folder has the stored data, a backup, and the replies of the release in expected.json."""
+Each folder has the stored data, a backup, and the replies of the release in expected.json.
+The sample of b9a1a7c, which has parallel commits, was written by this file as of 83dad9e."""
 import argparse
+import base64
 import json
 import subprocess
 import tempfile
@@ -11,16 +13,16 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing
 from pathlib import Path
 from typing import Any, Dict
-from unittest import mock
 
 import psycopg2
 from address import HOST
 from cluster import wait_until
-from policies import policy
+from policies import policy, toml
 from sample_cluster import ENGINES, SampleCluster
 from testbed import databases, insert, unique
 
-GRANTS = {"service.shop": {"write": ["bank_pg", "bank_my"]}}
+GRANTS = {"service.shop": {"write": ["bank_pg", "bank_my"]},
+          "agent.agent-my": {"resources": ["bank_my", "pay"]}}
 # The coordinator archives 8,192 keys at once. The remainder causes further snapshots.
 KEYS = 9_500
 
@@ -56,48 +58,43 @@ class History:
         self.expected["outcomes"][aborted.gtrid] = "ABORTED"
         wait_until("ONE-PHASE-END is logged", lambda: self.proposals("one_phase_end") > batches)
 
-    def begin_parallel(self, key: str) -> Any:
-        begun = self.bed.begin("shop", protocol="PROTOCOL_PARALLEL", client_key=key)
-        for resource in databases():
-            self.bed.open("shop", begun, resource, insert(unique()))
-        return begun
+    def replace_databases(self) -> None:
+        """Both resources lose a commit, and get a second generation. One loss is cleared."""
+        bed = self.bed
+        wait_until("both have a history",
+                   lambda: all(one["generation"] for one in bed.histories().values()))
+        with bed.client("shop") as client, client.transaction() as tx:
+            for resource in databases():
+                tx.execute(resource, insert(unique()))
+        self.expected["outcomes"][tx.gtrid] = "COMMITTED"
+        old = databases()
+        databases.cache_clear()
+        databases()["bank_my"].run(f"GRANT ALL ON bank.* TO ordinary@'{HOST}'")
+        for resource, agent in bed.agents.items():
+            agent.stop()
+            agent.tables = agent.tables.replace('identity = "', 'identity = "new_').replace(
+                f"port = {old[resource].port}", f"port = {databases()[resource].port}")
+            agent.start()
+            wait_until("the new server is refused", lambda: bool(bed.resource(resource).refused))
+            bed.ctl("root", "resource", "accept", resource, "--reason", "replaced",
+                    exits=(0, 3))
+            wait_until("the loss is logged", lambda: bool(bed.resource(resource).loss))
+        bed.ctl("root", "resource", "clear", "bank_pg", "--reason", "repaired")
 
-    def run_parallel(self) -> None:
-        """STAGE followed by DECIDE-C, and by DECIDE-A."""
-        committed = self.begin_parallel("parallel")
-        assert self.bed.commit("shop", committed) == "COMMITTED"
-        aborted = self.begin_parallel("")
-        # PostgreSQL refuses to prepare after NOTIFY.
-        self.bed.open("shop", aborted, "bank_pg", "SELECT pg_notify('a', 'b')", insert(unique()))
-        assert self.bed.commit("shop", aborted) == "ABORTED"
-        assert self.proposals("abort") == 1
-        wait_until("both have ended", lambda: not any(d.prepared() for d in databases().values()))
-        self.expected["keys"]["parallel"] = committed.gtrid
-        self.expected["outcomes"].update({committed.gtrid: "COMMITTED", aborted.gtrid: "ABORTED"})
-
-    def leave_staged(self) -> None:
-        """Two STAGE records without a decision. MariaDB prepares only the first transaction, and
-        its agent stays down."""
-        bed, stopped = self.bed, self.bed.directory / "stopped"
+    def add_outbox(self) -> None:
+        """The catalog's flags for an outbox and a service, and an audit entry of the outbox."""
+        bed, secret = self.bed, self.bed.directory / "secret"
+        secret.touch(0o600)
+        secret.write_text("whsec_" + base64.b64encode(bytes(32)).decode())
         bed.my.stop()
-        with mock.patch.dict(bed.environment, ASSENT_STOP_AT="agent.prepare.after",
-                             ASSENT_STOP_FILE=str(stopped)):
-            bed.my.start()
+        bed.my.tables += "[[service]]\n" + toml({
+            "name": "pay", "resource": "bank_my", "url": f"http://{bed.new_address()}/",
+            "secret_file": str(secret)})
+        bed.my.start()
         bed.wait_until_ready()
-        staged = {key: self.begin_parallel(key) for key in ("all-prepared", "one-prepared")}
-        with ThreadPoolExecutor() as pool:
-            pool.submit(bed.commit, "shop", staged["all-prepared"])
-            wait_until("MariaDB has prepared", stopped.exists)
-            bed.my.freeze()
-            pool.submit(bed.commit, "shop", staged["one-prepared"])
-            wait_until("PostgreSQL has prepared",
-                       lambda: len(databases()["bank_pg"].prepared()) == 2)
-            self.commit_keys(range(3))  # Their decisions follow both STAGE records in the log.
-            bed.node.stop()
-        bed.my.stop()
-        for key, begun in staged.items():
-            self.expected["staged"][key] = {"gtrid": begun.gtrid, "xids": {
-                resource: xid for resource, xid in prepared_xids() if begun.gtrid in xid}}
+        bed.ctl("root", "resource", "init", "bank_my", "--outbox")
+        wait_until("the service has its agent", lambda: bool(bed.resource("pay").agents))
+        bed.ctl("root", "outbox", "pause", "bank_my", "pay")
 
     def commit_keys(self, numbers: range) -> None:
         def commit(number: int) -> None:
@@ -114,28 +111,21 @@ class History:
         self.bed.start_node()
         self.bed.pg.start()
         self.commit_keys(range(3, KEYS))
-        self.bed.node.stop()
 
     def save(self, folder: Path) -> None:
         bed = self.bed
         folder.mkdir(parents=True)
+        for server in bed.servers:
+            server.stop()
         bed.start_node()
         for gtrid, outcome in self.expected["outcomes"].items():
             assert bed.outcome(gtrid) == outcome, f"the release has not stored {gtrid}"
         bed.ctl("root", "backup", str(folder / "group.backup"))
         self.expected["audit"] = bed.ctl_json("root", "audit", "list")["acts"]
-        for server in bed.servers:
-            server.stop()
+        self.expected["histories"] = bed.histories()
+        bed.node.stop()
         bed.save(folder)
         (folder / "expected.json").write_text(json.dumps(self.expected, indent=1))
-
-
-def prepared_xids() -> list[tuple[str, str]]:
-    """The resource and the SQL literal of each prepared branch."""
-    postgresql, mariadb = databases().values()
-    return [*(("bank_pg", f"'{gid}'") for gid, in postgresql.prepared()),
-            *(("bank_my", f"'{data[:size].decode()}','{data[size:].decode()}',{format_id}")
-              for format_id, size, _, data in mariadb.prepared())]
 
 
 def main() -> None:
@@ -146,14 +136,15 @@ def main() -> None:
         parser.error(f"{archive} exists, and a released sample never changes; name another file")
     with tempfile.TemporaryDirectory() as folder:
         for engine in ENGINES:
-            databases.cache_clear()  # Each history leaves prepared branches.
+            databases.cache_clear()  # Each history leaves an outbox.
             with SampleCluster(engine) as bed:
                 bed.create()
                 history = History(bed)
                 history.apply_policies()
+                history.replace_databases()
+                history.add_outbox()
                 history.run_one_phase()
-                history.run_parallel()
-                history.leave_staged()
+                history.commit_keys(range(3))
                 history.save(Path(folder, engine, "log"))
                 history.archive_keys()
                 history.save(Path(folder, engine, "snapshot"))

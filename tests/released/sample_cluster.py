@@ -2,7 +2,7 @@
 import shutil
 import subprocess
 from pathlib import Path
-from typing import Any
+from typing import Any, Dict
 
 from address import HOST
 from policies import ENVIRONMENT
@@ -69,6 +69,17 @@ class SampleCluster(Testbed):
         while not (begun := self.begin("shop", one_phase=True, branches=branches)).one_phase:
             self.node.call("shop", "Rollback", gtrid=begun.gtrid)
         return begun
+
+    def resource(self, name: str) -> Any:
+        found, = (one for one in self.node.call("root", "GetStatus").resources if one.name == name)
+        return found
+
+    def histories(self) -> Dict[str, Any]:
+        """What the log says about the history of each database."""
+        return {name: {"torn": self.ctl_json("root", "resource", "torn", name, exits=(0, 3)),
+                       **{field: getattr(self.resource(name), field)
+                          for field in ("identity", "generation", "loss", "loss_proven")}}
+                for name in self.agents}
 
     def transaction(self, gtrid: str) -> Any:
         return self.node.call("root", "Get", gtrid=gtrid).transaction

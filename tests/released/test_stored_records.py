@@ -1,5 +1,5 @@
-"""Record sets 3 to 5 as b9a1a7c stored them: the access policy, one-phase outcomes, archived
-idempotency keys and STAGE. make_records_sample.py describes the sample."""
+"""Record sets 3 to 6 as the releases stored them: the access policy, one-phase outcomes, archived
+idempotency keys, STAGE and resource histories. make_records_sample.py describes the samples."""
 import json
 import subprocess
 import tempfile
@@ -12,7 +12,6 @@ from sample_cluster import SampleCluster
 from testbed import databases, denied, enum_name, insert, stored_in, unique
 from wire import ROOT, Refused, Stream
 
-ARCHIVE = ROOT / "tests/testdata/released/b9a1a7c/records.tar.xz"
 KEYS_PER_MESSAGE = 100
 
 
@@ -29,6 +28,7 @@ class Shared:
     """Nested, so that unittest does not run the base classes."""
 
     class Records(unittest.TestCase):
+        release: str
         engine: str
         form: str
 
@@ -37,7 +37,8 @@ class Shared:
             self.addCleanup(self.bed.close)
             folder = self.bed.enter_context(tempfile.TemporaryDirectory())
             name = f"{self.engine}/{self.form}"
-            subprocess.run(["tar", "-xf", ARCHIVE, "-C", folder, name], check=True)
+            archive = ROOT / f"tests/testdata/released/{self.release}/records.tar.xz"
+            subprocess.run(["tar", "-xf", archive, "-C", folder, name], check=True)
             self.sample = Path(folder, name)
             self.expected = json.loads((self.sample / "expected.json").read_text())
 
@@ -88,6 +89,30 @@ class Shared:
                                   **self.expected["unreported"])
             self.assertEqual(enum_name(reply, "outcome"), "OUTCOME_ABORTED")
 
+        def test_agents_enforce_the_stored_policy_without_a_coordinator(self) -> None:
+            self.bed.load(self.sample)
+            for resource, agent in self.bed.agents.items():
+                agent.start()
+                agent.wait_for("access_policy_version", self.expected["policy"]["version"])
+                with denied():
+                    agent.call("stranger", "Open", resource=resource,
+                               gtrid=self.expected["unreported"]["gtrid"])
+
+        def test_backup_is_restored(self) -> None:
+            self.assert_restores(self.sample / "group.backup")
+
+    class Raft(Records):
+        engine = "raft"
+
+        def test_offline_backup_is_restored(self) -> None:
+            backup = self.sample / "offline.backup"
+            subprocess.check_output([BIN / "assentd", "backup", self.sample / "node1", backup],
+                                    env=ENVIRONMENT)
+            self.assert_restores(backup)
+
+    class Staged(Records):
+        release = "b9a1a7c"
+
         def test_staged_transactions_are_recovered(self) -> None:
             bed, staged = self.bed, self.expected["staged"]
             entries = {key: unique() for key in staged}
@@ -108,21 +133,7 @@ class Shared:
                 {"all-prepared": ("COMMITTED", ["bank_pg", "bank_my"]),
                  "one-prepared": ("ABORTED", [])})
 
-        def test_agents_enforce_the_stored_policy_without_a_coordinator(self) -> None:
-            self.bed.load(self.sample)
-            for resource, agent in self.bed.agents.items():
-                agent.start()
-                agent.wait_for("access_policy_version", self.expected["policy"]["version"])
-                with denied():
-                    agent.call("stranger", "Open", resource=resource,
-                               gtrid=self.expected["unreported"]["gtrid"])
-
-        def test_backup_is_restored(self) -> None:
-            self.assert_restores(self.sample / "group.backup")
-
-    class Raft(Records):
-        engine = "raft"
-
+    class StagedRaft(Staged, Raft):
         def test_operator_gives_up_a_vote_that_never_arrives(self) -> None:
             bed, gtrid = self.bed, self.expected["staged"]["all-prepared"]["gtrid"]
             bed.load(self.sample)
@@ -132,24 +143,47 @@ class Shared:
             self.assertIn("abort is proposed", bed.ctl(*resolve, "--known-outcome", exits=[0, 3]))
             wait_until("the abort is logged", lambda: bed.outcome(gtrid) == "ABORTED")
 
-        def test_offline_backup_is_restored(self) -> None:
-            backup = self.sample / "offline.backup"
-            subprocess.check_output([BIN / "assentd", "backup", self.sample / "node1", backup],
-                                    env=ENVIRONMENT)
-            self.assert_restores(backup)
+    class Histories(Records):
+        release = "83dad9e"
+
+        def test_histories_are_kept_and_enforced(self) -> None:
+            bed = self.bed
+            bed.load(self.sample)
+            bed.start_node()
+            self.assertEqual(bed.histories(), self.expected["histories"])
+            for resource, agent in bed.agents.items():
+                agent.start()
+                wait_until("a different database is refused",
+                           lambda: bool(bed.resource(resource).refused))
 
 
-class RaftLog(Shared.Raft):
+class StagedRaftLog(Shared.StagedRaft):
     form = "log"
 
 
-class RaftSnapshot(Shared.Raft):
+class StagedRaftSnapshot(Shared.StagedRaft):
     form = "snapshot"
 
 
-class EtcdLog(Shared.Records):
+class StagedEtcdLog(Shared.Staged):
     engine, form = "etcd", "log"
 
 
-class EtcdSnapshot(Shared.Records):
+class StagedEtcdSnapshot(Shared.Staged):
+    engine, form = "etcd", "snapshot"
+
+
+class HistoriesRaftLog(Shared.Histories, Shared.Raft):
+    form = "log"
+
+
+class HistoriesRaftSnapshot(Shared.Histories, Shared.Raft):
+    form = "snapshot"
+
+
+class HistoriesEtcdLog(Shared.Histories):
+    engine, form = "etcd", "log"
+
+
+class HistoriesEtcdSnapshot(Shared.Histories):
     engine, form = "etcd", "snapshot"

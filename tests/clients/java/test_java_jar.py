@@ -32,7 +32,8 @@ class Jar(unittest.TestCase):
         self.files = [name for name in self.jar.namelist() if not name.endswith("/")]
 
     def test_released_signatures_remain(self) -> None:
-        """The file is public_api() of b9a1a7c, without the lines that name assent.internal."""
+        """The file is public_api() of 83dad9e, without the lines that name assent.internal.
+        It includes every line of b9a1a7c."""
         released = Path(__file__).with_name("released-api.txt").read_text("utf-8").splitlines()
         self.assertEqual(set(released) - public_api(JAR), set())
 

@@ -1,5 +1,5 @@
 """Every client publishes on its own connections, through its conformance driver. With
-ASSENT_RELEASED_SOURCES, the clients are those of release b9a1a7c, built in that folder."""
+ASSENT_RELEASED_SOURCES, the clients are those built in that folder, named after a release."""
 import os
 import sys
 from functools import partial
@@ -12,8 +12,8 @@ from outbox_cluster import LONG_MS
 from outbox_databases import BOTH, MY, PG, journal_sql
 from wire import ROOT
 
-_RELEASED = os.getenv("ASSENT_RELEASED_SOURCES")
-_SOURCES = _RELEASED or str(ROOT)
+_SOURCES = os.getenv("ASSENT_RELEASED_SOURCES") or str(ROOT)
+_ONE_AGENT = _SOURCES.endswith("/released/b9a1a7c")  # Its drivers take no list of addresses.
 _DRIVERS = f"{_SOURCES}/tests/clients/conformance/drivers"
 
 
@@ -25,7 +25,7 @@ class Clients(SharedClusterCase):
         driver = Driver(Client(self.id(), command), {"PYTHONPATH": path})
         self.addCleanup(driver.kill)
         agents: Dict[str, Any] = {
-            resource: agent.options["listen"] if _RELEASED else [agent.options["listen"]]
+            resource: agent.options["listen"] if _ONE_AGENT else [agent.options["listen"]]
             for resource, agent in self.bed.agents.items()}
         ports = {resource: one.gate.port for resource, one in self.bed.databases.items()}
         driver.call("connect", coordinators=self.bed.addresses, agents=agents, work_ms=LONG_MS,
