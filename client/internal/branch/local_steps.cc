@@ -5,6 +5,39 @@
 #include "client/internal/branch/legacy_steps.h"
 
 namespace assent::client::internal {
+namespace {
+
+// MariaDB does not recover XA COMMIT ... ONE PHASE if it has a binary log, so the transaction is
+// then marked and prepared (docs/internals/promotion.md). MySQL ignores the comments.
+constexpr char kLocalEnd[] =
+    "/*M! BEGIN NOT ATOMIC DECLARE EXIT HANDLER FOR 1044, 1046, 1104, 1142, 1143, 1146, 1205, "
+    "1290, 1665, 1792 XA END {xid}; BEGIN IF @@log_bin AND @@sql_log_bin AND CONCAT(@@read_only) "
+    "IN ('0', 'OFF') THEN SET @assent_before = IFNULL(@assent_writes, 0), @assent_writes = "
+    "(SELECT SUM(variable_value) FROM information_schema.session_status WHERE variable_name IN "
+    "('HANDLER_WRITE', 'HANDLER_UPDATE', 'HANDLER_DELETE')); IF @assent_writes <> @assent_before "
+    "THEN SET STATEMENT lock_wait_timeout = 0 FOR EXECUTE IMMEDIATE CONCAT('INSERT INTO "
+    "assent_names (name, gid) VALUES (''{name}'', ''local ', @@server_id, ' ', CONNECTION_ID(), '"
+    " ', UNIX_TIMESTAMP(), ''')'); SET @assent_writes = @assent_writes + 1; END IF; END IF; */ XA"
+    " END {xid} /*M! ; END; END */";
+constexpr char kLocalCommit[] =
+    "/*M! IF @@log_bin AND @@sql_log_bin THEN BEGIN DECLARE EXIT HANDLER FOR 1399 DO 0; BEGIN IF "
+    "CONCAT(@@read_only) NOT IN ('0', 'OFF') THEN XA COMMIT {xid}; END IF; END; END; XA PREPARE "
+    "{xid}; BEGIN DECLARE EXIT HANDLER FOR SQLEXCEPTION SIGNAL SQLSTATE '08007' SET MYSQL_ERRNO ="
+    " 1180, MESSAGE_TEXT = 'assent: the commit was interrupted, and its outcome is unknown'; "
+    "BEGIN XA COMMIT {xid}; END; END; ELSE */ XA COMMIT {xid} ONE PHASE /*M! ; END IF */";
+
+std::string FillLocal(std::string sql, const std::string& xid, const std::string& name) {
+  const auto replace = [&sql](std::string_view place, const std::string& value) {
+    for (size_t at = sql.find(place); at != std::string::npos; at = sql.find(place, at)) {
+      sql.replace(at, place.size(), value);
+    }
+  };
+  replace("{xid}", xid);
+  replace("{name}", name);
+  return sql;
+}
+
+}  // namespace
 
 Status CheckMember(const std::string& resource, const AppSession& session,
                    std::optional<Dialect> dialect) {
@@ -39,8 +72,8 @@ LocalSteps MakeLocalSteps(Dialect dialect, const std::string& resource) {
   }
   const std::string xid = "'" + name + "','" + resource + "',1095978572";
   sql.add_begin("XA START " + xid);
-  sql.add_prepare("XA END " + xid);
-  sql.set_one_phase_commit("XA COMMIT " + xid + " ONE PHASE");
+  sql.add_prepare(FillLocal(kLocalEnd, xid, name));
+  sql.set_one_phase_commit(FillLocal(kLocalCommit, xid, name));
   sql.add_abandon("XA END " + xid);
   sql.add_abandon("XA ROLLBACK " + xid);
   local.local_name = std::move(name);
