@@ -27,6 +27,7 @@ enum class Condition : uint8_t {
   kBranchMissing,  // No such prepared branch, or a busy one. Its outcome is unknown.
   kBranchRolledBack,  // The XA branch has failed, not only the statement.
   kCancelled,  // The server has interrupted the statement.
+  kCommitInterrupted,  // It may be prepared. A crash can undo its rollback.
   kCommitRejected,  // COMMIT has rolled back. Any other error may follow a commit.
   kFinishRefused,  // An administrator must act before the branch can be finished.
   kInTransaction,  // The session is in another transaction.
@@ -55,6 +56,7 @@ inline constexpr Named<Condition> kConditions[] = {
     {"BRANCH_MISSING", Condition::kBranchMissing},
     {"BRANCH_ROLLED_BACK", Condition::kBranchRolledBack},
     {"CANCELLED", Condition::kCancelled},
+    {"COMMIT_INTERRUPTED", Condition::kCommitInterrupted},
     {"COMMIT_REJECTED", Condition::kCommitRejected},
     {"FINISH_REFUSED", Condition::kFinishRefused},
     {"IN_TRANSACTION", Condition::kInTransaction},
@@ -316,6 +318,9 @@ inline constexpr Rule<Condition> kConditionRules[] = {
     {Condition::kBranchRolledBack, "1399/", 31, {"ROLLBACK ONLY"}},
     {Condition::kCancelled, "1317/", 31, {}},
     {Condition::kCancelled, "/70100", 31, {}},
+    {Condition::kCommitInterrupted, "1180/", 8, {}},
+    {Condition::kCommitInterrupted, "1317/", 8, {}},
+    {Condition::kCommitInterrupted, "1969/", 8, {}},
     {Condition::kFinishRefused, "1044/", 16, {}},
     {Condition::kFinishRefused, "1045/", 16, {}},
     {Condition::kFinishRefused, "1142/", 16, {}},
@@ -352,6 +357,7 @@ inline constexpr Rule<Condition> kConditionRules[] = {
     {Condition::kSessionEnded, "3169/", 31, {}},
     {Condition::kSessionEnded, "4031/", 31, {}},
     {Condition::kCancelled, "70100", 31, {}},
+    {Condition::kCommitInterrupted, "70100", 8, {}},
     {Condition::kSessionEnded, "08S01", 31, {}},
     {Condition::kSessionEnded, "25S03", 31, {}},
 };

@@ -13,20 +13,20 @@ const XA_FORMAT = 1095978572;
 // MySQL ignores /*M! */. MariaDB with a binary log cannot recover a one-phase XA COMMIT, so there these write a commit
 // marker and prepare. After a failure of xaCommit, the session may hold a prepared transaction, which an agent commits
 // once the session has closed.
-const xaEnd = (xid, name) => `/*M! BEGIN NOT ATOMIC DECLARE EXIT HANDLER FOR 1044, 1046, 1142, 1143, 1146, 1290, 1792 XA END ${xid}; BEGIN IF ` +
-    "@@log_bin AND @@sql_log_bin AND CONCAT(@@read_only) IN ('0', 'OFF') THEN SET @assent_before = " +
+const xaEnd = (xid, name) => '/*M! BEGIN NOT ATOMIC DECLARE EXIT HANDLER FOR 1044, 1046, 1104, 1142, 1143, 1146, 1205, 1290, 1665, 1792 XA END' +
+    ` ${xid}; BEGIN IF @@log_bin AND @@sql_log_bin AND CONCAT(@@read_only) IN ('0', 'OFF') THEN SET @assent_before = ` +
     'IFNULL(@assent_writes, 0), @assent_writes = (SELECT SUM(variable_value) FROM information_schema.session_status ' +
     "WHERE variable_name IN ('HANDLER_WRITE', 'HANDLER_UPDATE', 'HANDLER_DELETE')); IF @assent_writes <> " +
-    `@assent_before THEN EXECUTE IMMEDIATE CONCAT('INSERT INTO assent_names (name, gid) VALUES (''${name}'', ''local ` +
-    "', @@server_id, ' ', CONNECTION_ID(), ' ', UNIX_TIMESTAMP(), ''')'); SET @assent_writes = @assent_writes + 1; " +
-    `END IF; END IF; */ XA END ${xid} /*M! ; END; END */`;
+    "@assent_before THEN SET STATEMENT lock_wait_timeout = 0 FOR EXECUTE IMMEDIATE CONCAT('INSERT INTO assent_names " +
+    `(name, gid) VALUES (''${name}'', ''local ', @@server_id, ' ', CONNECTION_ID(), ' ', UNIX_TIMESTAMP(), ''')'); ` +
+    `SET @assent_writes = @assent_writes + 1; END IF; END IF; */ XA END ${xid} /*M! ; END; END */`;
 const xaCommit = (xid) => '/*M! IF @@log_bin AND @@sql_log_bin THEN BEGIN DECLARE EXIT HANDLER FOR 1399 DO 0; BEGIN IF CONCAT(@@read_only) ' +
     `NOT IN ('0', 'OFF') THEN XA COMMIT ${xid}; END IF; END; END; XA PREPARE ${xid}; BEGIN DECLARE EXIT HANDLER FOR ` +
     "SQLEXCEPTION SIGNAL SQLSTATE '08007' SET MYSQL_ERRNO = 1180, MESSAGE_TEXT = 'assent: the commit was interrupted, " +
     `and its outcome is unknown'; BEGIN XA COMMIT ${xid}; END; END; ELSE */ XA COMMIT ${xid} ONE PHASE /*M! ; END IF ` +
     '*/';
 /** xaCommit's own error, KILL QUERY or max_statement_time. It looks like a refusal, but may follow XA PREPARE. */
-const isInterruption = (error) => /^(1180|1317|1969)\//.test((0, driver_errors_js_1.codeOf)(error));
+const isInterruption = (error) => (0, driver_errors_js_1.hasCondition)('COMMIT_INTERRUPTED', 'COMMIT', error);
 exports.isInterruption = isInterruption;
 const NO_STATEMENTS = messages_js_1.BranchStatements.decode(Buffer.alloc(0));
 const NO_STEPS = messages_js_1.BranchSteps.decode(Buffer.alloc(0));

@@ -154,8 +154,8 @@ class OwnBranch {
             const rejected = (0, driver_errors_js_1.hasCondition)('COMMIT_REJECTED', 'COMMIT', error);
             if (!rejected)
                 await this.#giveUp();
-            // XA ROLLBACK succeeds only for a transaction that still exists.
-            return sent && !rejected && (this.postgres || this.#stuck) ? 'UNKNOWN' : 'ABORTED';
+            // XA ROLLBACK succeeds only for a transaction that still exists, but a crash can undo it after XA PREPARE.
+            return sent && !rejected && (this.postgres || this.#stuck || (0, local_sql_js_1.isInterruption)(error)) ? 'UNKNOWN' : 'ABORTED';
         }
     }
     async setIsolation(level) {

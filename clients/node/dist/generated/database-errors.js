@@ -233,6 +233,9 @@ const CONDITIONS = [
     ["BRANCH_ROLLED_BACK", "1399/", 31, ["ROLLBACK ONLY"]],
     ["CANCELLED", "1317/", 31, []],
     ["CANCELLED", "/70100", 31, []],
+    ["COMMIT_INTERRUPTED", "1180/", 8, []],
+    ["COMMIT_INTERRUPTED", "1317/", 8, []],
+    ["COMMIT_INTERRUPTED", "1969/", 8, []],
     ["FINISH_REFUSED", "1044/", 16, []],
     ["FINISH_REFUSED", "1045/", 16, []],
     ["FINISH_REFUSED", "1142/", 16, []],
@@ -269,6 +272,7 @@ const CONDITIONS = [
     ["SESSION_ENDED", "3169/", 31, []],
     ["SESSION_ENDED", "4031/", 31, []],
     ["CANCELLED", "70100", 31, []],
+    ["COMMIT_INTERRUPTED", "70100", 8, []],
     ["SESSION_ENDED", "08S01", 31, []],
     ["SESSION_ENDED", "25S03", 31, []],
 ];

@@ -1,6 +1,6 @@
 // The SQL of a transaction that no coordinator knows yet, and of its promotion (docs/internals/promotion.md).
 import {randomBytes} from 'node:crypto';
-import {codeOf} from '../drivers/driver-errors.js';
+import {hasCondition} from '../drivers/driver-errors.js';
 import type {Driver} from '../drivers/driver.js';
 import {BranchStatements, BranchSteps} from '../generated/messages.js';
 import {invalid} from '../values/errors.js';
@@ -12,13 +12,13 @@ const XA_FORMAT = 1095978572;
 // marker and prepare. After a failure of xaCommit, the session may hold a prepared transaction, which an agent commits
 // once the session has closed.
 const xaEnd = (xid: string, name: string): string =>
-  `/*M! BEGIN NOT ATOMIC DECLARE EXIT HANDLER FOR 1044, 1046, 1142, 1143, 1146, 1290, 1792 XA END ${xid}; BEGIN IF ` +
-  "@@log_bin AND @@sql_log_bin AND CONCAT(@@read_only) IN ('0', 'OFF') THEN SET @assent_before = " +
+  '/*M! BEGIN NOT ATOMIC DECLARE EXIT HANDLER FOR 1044, 1046, 1104, 1142, 1143, 1146, 1205, 1290, 1665, 1792 XA END' +
+  ` ${xid}; BEGIN IF @@log_bin AND @@sql_log_bin AND CONCAT(@@read_only) IN ('0', 'OFF') THEN SET @assent_before = ` +
   'IFNULL(@assent_writes, 0), @assent_writes = (SELECT SUM(variable_value) FROM information_schema.session_status ' +
   "WHERE variable_name IN ('HANDLER_WRITE', 'HANDLER_UPDATE', 'HANDLER_DELETE')); IF @assent_writes <> " +
-  `@assent_before THEN EXECUTE IMMEDIATE CONCAT('INSERT INTO assent_names (name, gid) VALUES (''${name}'', ''local ` +
-  "', @@server_id, ' ', CONNECTION_ID(), ' ', UNIX_TIMESTAMP(), ''')'); SET @assent_writes = @assent_writes + 1; " +
-  `END IF; END IF; */ XA END ${xid} /*M! ; END; END */`;
+  "@assent_before THEN SET STATEMENT lock_wait_timeout = 0 FOR EXECUTE IMMEDIATE CONCAT('INSERT INTO assent_names " +
+  `(name, gid) VALUES (''${name}'', ''local ', @@server_id, ' ', CONNECTION_ID(), ' ', UNIX_TIMESTAMP(), ''')'); ` +
+  `SET @assent_writes = @assent_writes + 1; END IF; END IF; */ XA END ${xid} /*M! ; END; END */`;
 const xaCommit = (xid: string): string =>
   '/*M! IF @@log_bin AND @@sql_log_bin THEN BEGIN DECLARE EXIT HANDLER FOR 1399 DO 0; BEGIN IF CONCAT(@@read_only) ' +
   `NOT IN ('0', 'OFF') THEN XA COMMIT ${xid}; END IF; END; END; XA PREPARE ${xid}; BEGIN DECLARE EXIT HANDLER FOR ` +
@@ -27,7 +27,7 @@ const xaCommit = (xid: string): string =>
   '*/';
 
 /** xaCommit's own error, KILL QUERY or max_statement_time. It looks like a refusal, but may follow XA PREPARE. */
-export const isInterruption = (error: unknown): boolean => /^(1180|1317|1969)\//.test(codeOf(error));
+export const isInterruption = (error: unknown): boolean => hasCondition('COMMIT_INTERRUPTED', 'COMMIT', error);
 
 const NO_STATEMENTS = BranchStatements.decode(Buffer.alloc(0));
 const NO_STEPS = BranchSteps.decode(Buffer.alloc(0));

@@ -18,7 +18,7 @@ import {alreadyInTransaction, type Held} from './connections.js';
 import type {Fate} from './fate.js';
 import {Guard} from './guards/guard.js';
 import {isolationIn, type Modes} from './guards/sql.js';
-import {asCompound, fillIn, localTransaction} from './local-sql.js';
+import {asCompound, fillIn, isInterruption, localTransaction} from './local-sql.js';
 import {OwnVote} from './own-vote.js';
 
 type State =
@@ -171,8 +171,8 @@ export class OwnBranch {
       this.#fail('COMMIT', 'COMMIT', error);
       const rejected = hasCondition('COMMIT_REJECTED', 'COMMIT', error);
       if (!rejected) await this.#giveUp();
-      // XA ROLLBACK succeeds only for a transaction that still exists.
-      return sent && !rejected && (this.postgres || this.#stuck) ? 'UNKNOWN' : 'ABORTED';
+      // XA ROLLBACK succeeds only for a transaction that still exists, but a crash can undo it after XA PREPARE.
+      return sent && !rejected && (this.postgres || this.#stuck || isInterruption(error)) ? 'UNKNOWN' : 'ABORTED';
     }
   }
 

@@ -15,6 +15,7 @@ export type Condition = (
   | "BRANCH_MISSING" // No such prepared branch, or a busy one. Its outcome is unknown.
   | "BRANCH_ROLLED_BACK" // The XA branch has failed, not only the statement.
   | "CANCELLED" // The server has interrupted the statement.
+  | "COMMIT_INTERRUPTED" // It may be prepared. A crash can undo its rollback.
   | "COMMIT_REJECTED" // COMMIT has rolled back. Any other error may follow a commit.
   | "FINISH_REFUSED" // An administrator must act before the branch can be finished.
   | "IN_TRANSACTION" // The session is in another transaction.
@@ -251,6 +252,9 @@ const CONDITIONS: readonly Rule<Condition>[] = [
   ["BRANCH_ROLLED_BACK", "1399/", 31, ["ROLLBACK ONLY"]],
   ["CANCELLED", "1317/", 31, []],
   ["CANCELLED", "/70100", 31, []],
+  ["COMMIT_INTERRUPTED", "1180/", 8, []],
+  ["COMMIT_INTERRUPTED", "1317/", 8, []],
+  ["COMMIT_INTERRUPTED", "1969/", 8, []],
   ["FINISH_REFUSED", "1044/", 16, []],
   ["FINISH_REFUSED", "1045/", 16, []],
   ["FINISH_REFUSED", "1142/", 16, []],
@@ -287,6 +291,7 @@ const CONDITIONS: readonly Rule<Condition>[] = [
   ["SESSION_ENDED", "3169/", 31, []],
   ["SESSION_ENDED", "4031/", 31, []],
   ["CANCELLED", "70100", 31, []],
+  ["COMMIT_INTERRUPTED", "70100", 8, []],
   ["SESSION_ENDED", "08S01", 31, []],
   ["SESSION_ENDED", "25S03", 31, []],
 ];

@@ -243,8 +243,6 @@ class Member(OwnBranch):
             await self._close()
             raise
         await (self._give_back(None) if failure is None else self._roll_back_alone())
-        if failure is not None and self._transaction.name and not self.discarded:
-            self.rejected = True  # XA ROLLBACK succeeds only for a transaction that still exists.
         return failure
 
     async def abandon(self) -> None:

@@ -5,6 +5,7 @@ from abc import ABC, abstractmethod
 from contextlib import asynccontextmanager, suppress
 from typing import Any, AsyncIterator, Callable, List, NamedTuple, Optional
 
+from .._generated.database_errors import Condition, Phase
 from .._transport.io import Io
 from ..errors import InvalidArgument, OutcomeUnknown
 from .base import Driver, Status
@@ -14,20 +15,20 @@ from .postgresql import Postgresql
 
 _FORMAT_ID = 1095978572
 _RESOURCE = re.compile(r"[a-z][a-z0-9_]{0,31}")
-_INTERRUPTIONS = ("1180", "1317", "1969")  # XA_COMMIT's own error; KILL QUERY; max_statement_time.
 
 # MySQL ignores /*M! */. MariaDB with a binary log can't recover a one-phase XA COMMIT, so there
 # these write a commit marker and prepare. After a failure of XA_COMMIT, the session may hold a
 # prepared transaction, which an agent commits once the session has closed.
 XA_END = (
-    "/*M! BEGIN NOT ATOMIC DECLARE EXIT HANDLER FOR 1044, 1046, 1142, 1143, 1146, 1290, 1792 XA "
-    "END {xid}; BEGIN IF @@log_bin AND @@sql_log_bin AND CONCAT(@@read_only) IN ('0', 'OFF') THEN "
-    "SET @assent_before = IFNULL(@assent_writes, 0), @assent_writes = (SELECT SUM(variable_value) "
-    "FROM information_schema.session_status WHERE variable_name IN ('HANDLER_WRITE', "
-    "'HANDLER_UPDATE', 'HANDLER_DELETE')); IF @assent_writes <> @assent_before THEN EXECUTE "
-    "IMMEDIATE CONCAT('INSERT INTO assent_names (name, gid) VALUES (''{name}'', ''local ', "
-    "@@server_id, ' ', CONNECTION_ID(), ' ', UNIX_TIMESTAMP(), ''')'); SET @assent_writes = "
-    "@assent_writes + 1; END IF; END IF; */ XA END {xid} /*M! ; END; END */")
+    "/*M! BEGIN NOT ATOMIC DECLARE EXIT HANDLER FOR 1044, 1046, 1104, 1142, 1143, 1146, 1205, "
+    "1290, 1665, 1792 XA END {xid}; BEGIN IF @@log_bin AND @@sql_log_bin AND CONCAT(@@read_only) "
+    "IN ('0', 'OFF') THEN SET @assent_before = IFNULL(@assent_writes, 0), @assent_writes = "
+    "(SELECT SUM(variable_value) FROM information_schema.session_status WHERE variable_name IN "
+    "('HANDLER_WRITE', 'HANDLER_UPDATE', 'HANDLER_DELETE')); IF @assent_writes <> @assent_before "
+    "THEN SET STATEMENT lock_wait_timeout = 0 FOR EXECUTE IMMEDIATE CONCAT('INSERT INTO "
+    "assent_names (name, gid) VALUES (''{name}'', ''local ', @@server_id, ' ', CONNECTION_ID(), '"
+    " ', UNIX_TIMESTAMP(), ''')'); SET @assent_writes = @assent_writes + 1; END IF; END IF; */ XA"
+    " END {xid} /*M! ; END; END */")
 XA_COMMIT = (
     "/*M! IF @@log_bin AND @@sql_log_bin THEN BEGIN DECLARE EXIT HANDLER FOR 1399 DO 0; BEGIN IF "
     "CONCAT(@@read_only) NOT IN ('0', 'OFF') THEN XA COMMIT {xid}; END IF; END; END; XA PREPARE "
@@ -62,8 +63,8 @@ def xa_rollback(xid: str, send: Callable[[str], None]) -> None:
 
 def is_interruption(error: Optional[BaseException]) -> bool:
     """Such an error of a commit looks like a refusal, but may follow XA PREPARE or XA COMMIT.
-    Unless a rollback has succeeded, a framework must not raise it in place of OutcomeUnknown."""
-    return error is not None and Diagnosis(error).code.partition("/")[0] in _INTERRUPTIONS
+    The outcome is unknown even after XA ROLLBACK, which a crash can undo."""
+    return error is not None and Diagnosis(error, Phase.COMMIT).has(Condition.COMMIT_INTERRUPTED)
 
 
 def unknown_outcome(failure: Optional[BaseException]) -> OutcomeUnknown:

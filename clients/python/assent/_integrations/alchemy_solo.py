@@ -63,7 +63,7 @@ class Solo:
                 self._pooled.send_xa(sql)
         except Exception as error:
             self._roll_back_or_close()
-            if self.discarded and is_interruption(error):
+            if is_interruption(error):
                 raise unknown_outcome(error) from error
             raise
         del self._pooled.info[KEY]

@@ -192,17 +192,12 @@ class Membership:
             try:
                 self._send_both(*xa_commit(self._xid, self._local_name))
             except db.Error as error:
-                self._roll_back_after(error)
+                with suppress(db.Error):  # Closing the session would not undo an XA PREPARE.
+                    xa_rollback(self._xid, self._send)
+                if is_interruption(error):
+                    raise unknown_outcome(error) from error
                 raise
         self._broken = self.wrapper.errors_occurred = False
-
-    def _roll_back_after(self, error: Exception) -> None:
-        """detach() closes the session, but that would not undo an XA PREPARE."""
-        try:
-            xa_rollback(self._xid, self._send)
-        except db.Error:
-            if is_interruption(error):
-                raise unknown_outcome(error) from error
 
     def _send_both(self, first: str, second: str) -> None:
         """In one round trip with mysqlclient, which allows several statements since 2.1."""

@@ -37,9 +37,9 @@ for (const create of [withPool, withCallbackPool, withDrizzle, withKnex, withKys
     await body((id, options) => client.scope({bank_my: source}, (all) => add(id, all.bank_my), options), relay);
   });
 
-  withModel('a failure after XA PREPARE is rolled back, and a commit leaves a marker', async (write, relay) => {
+  withModel('a failure after XA PREPARE is unknown, and a commit leaves a marker', async (write, relay) => {
     failAfterPrepare(relay);
-    await assert.rejects(write(1), ({name}) => name !== UNKNOWN.name);
+    await assert.rejects(write(1), UNKNOWN);
     await write(2);
     await assertKept('bank_my', [2]);
     assert.equal((await query('SELECT 1 FROM assent_names')).length, 1);
@@ -55,14 +55,14 @@ for (const create of [withPool, withCallbackPool, withDrizzle, withKnex, withKys
   });
 }
 
-scenario('one connection: only a successful XA ROLLBACK proves an abort', async (t, relay) => {
+scenario('one connection: only a failure before XA PREPARE is an abort', async (t, relay) => {
   const bank_my = await mysql.createConnection({uri: relay.url, namedPlaceholders: true});
   t.after(() => bank_my.destroy());
   const run = (sql, attempts = 1) =>
     client.transaction({localFirst: true, attempts, connections: {bank_my}}, () => bank_my.query(sql));
   await run('SELECT * FROM items');
   assert.deepEqual((await bank_my.query('SHOW WARNINGS'))[0], []);
-  failAfterPrepare(relay);
+  relay.at('local COMMIT', ({sendEdited}) => sendEdited('XA PREPARE', 'XA END    '));
   await assert.rejects(run(insert(1)), ABORTED);
   failAfterPrepare(relay);
   failRollback(relay);

@@ -174,12 +174,11 @@ class TestLocalCommit:
         assert execute(self.my, "SELECT name FROM assent_names") == [name.encode()]
         self.assert_kept("a")
 
-    def test_failure_after_prepare_is_rolled_back(self, way: str) -> None:
+    def test_failure_after_prepare_is_unknown_despite_its_rollback(self, way: str) -> None:
         record(FAIL_AFTER_PREPARE)
         transact = WAYS[way](self.stack)
-        with pytest.raises(Exception, match="the commit was interrupted") as raised:
+        with pytest.raises(assent.OutcomeUnknown, match="the commit was interrupted"):
             transact(insert("a"))
-        assert not isinstance(raised.value, assent.OutcomeUnknown)
         record({})
         transact(insert("b"))
         self.assert_kept("b")

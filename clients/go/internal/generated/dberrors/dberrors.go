@@ -39,6 +39,8 @@ const (
 	BranchRolledBack Condition = "BRANCH_ROLLED_BACK"
 	// The server has interrupted the statement.
 	Cancelled Condition = "CANCELLED"
+	// It may be prepared. A crash can undo its rollback.
+	CommitInterrupted Condition = "COMMIT_INTERRUPTED"
 	// COMMIT has rolled back. Any other error may follow a commit.
 	CommitRejected Condition = "COMMIT_REJECTED"
 	// An administrator must act before the branch can be finished.
@@ -61,6 +63,7 @@ var Conditions = []Condition{
 	BranchMissing,
 	BranchRolledBack,
 	Cancelled,
+	CommitInterrupted,
 	CommitRejected,
 	FinishRefused,
 	InTransaction,
@@ -301,6 +304,9 @@ var conditionRules = []rule[Condition]{
 	{BranchRolledBack, "1399/", 31, []string{"ROLLBACK ONLY"}},
 	{Cancelled, "1317/", 31, []string{}},
 	{Cancelled, "/70100", 31, []string{}},
+	{CommitInterrupted, "1180/", 8, []string{}},
+	{CommitInterrupted, "1317/", 8, []string{}},
+	{CommitInterrupted, "1969/", 8, []string{}},
 	{FinishRefused, "1044/", 16, []string{}},
 	{FinishRefused, "1045/", 16, []string{}},
 	{FinishRefused, "1142/", 16, []string{}},
@@ -337,6 +343,7 @@ var conditionRules = []rule[Condition]{
 	{SessionEnded, "3169/", 31, []string{}},
 	{SessionEnded, "4031/", 31, []string{}},
 	{Cancelled, "70100", 31, []string{}},
+	{CommitInterrupted, "70100", 8, []string{}},
 	{SessionEnded, "08S01", 31, []string{}},
 	{SessionEnded, "25S03", 31, []string{}},
 }

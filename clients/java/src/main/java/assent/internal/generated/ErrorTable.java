@@ -21,6 +21,7 @@ public final class ErrorTable {
     BRANCH_MISSING, // No such prepared branch, or a busy one. Its outcome is unknown.
     BRANCH_ROLLED_BACK, // The XA branch has failed, not only the statement.
     CANCELLED, // The server has interrupted the statement.
+    COMMIT_INTERRUPTED, // It may be prepared. A crash can undo its rollback.
     COMMIT_REJECTED, // COMMIT has rolled back. Any other error may follow a commit.
     FINISH_REFUSED, // An administrator must act before the branch can be finished.
     IN_TRANSACTION, // The session is in another transaction.
@@ -353,6 +354,9 @@ public final class ErrorTable {
           "ROLLBACK ONLY"),
       new Rule("CANCELLED", "1317/", 31),
       new Rule("CANCELLED", "/70100", 31),
+      new Rule("COMMIT_INTERRUPTED", "1180/", 8),
+      new Rule("COMMIT_INTERRUPTED", "1317/", 8),
+      new Rule("COMMIT_INTERRUPTED", "1969/", 8),
       new Rule("FINISH_REFUSED", "1044/", 16),
       new Rule("FINISH_REFUSED", "1045/", 16),
       new Rule("FINISH_REFUSED", "1142/", 16),
@@ -391,6 +395,7 @@ public final class ErrorTable {
       new Rule("SESSION_ENDED", "3169/", 31),
       new Rule("SESSION_ENDED", "4031/", 31),
       new Rule("CANCELLED", "70100", 31),
+      new Rule("COMMIT_INTERRUPTED", "70100", 8),
       new Rule("SESSION_ENDED", "08S01", 31),
       new Rule("SESSION_ENDED", "25S03", 31),
   };
