@@ -29,6 +29,10 @@ struct Dialect {
   std::string_view returning_seq;  // Ends an INSERT. If it is empty, select_seq follows.
   std::string_view select_seq;
 
+  // Returns whether readers can see a commit that a crash would remove. Empty: they never can.
+  std::string_view shows_early{};
+  std::string_view flush_log{};  // $1: destination. Makes every visible commit durable.
+
   // Returns a cheaper form of delete_rows, which waits if one of the rows is locked, and deletes
   // nothing if the destination has blocks. May be null.
   std::string (*delete_directly)(std::string_view destination, const std::vector<RowId>& rows);

@@ -60,6 +60,12 @@ const Dialect& MysqlDialect() {
       .limit_claim = "SET SESSION wait_timeout = 120",
       .returning_seq = "",
       .select_seq = "SELECT LAST_INSERT_ID()",
+      // InnoDB ends a transaction before it flushes its log. A binary log is flushed before both.
+      .shows_early = "SELECT NOT @@global.log_bin",
+      // Any commit that changes a row flushes the earlier ones. No destination has an empty name.
+      .flush_log =
+          "INSERT INTO #keys VALUES ('', $1, {now})"
+          " ON DUPLICATE KEY UPDATE used_ms = GREATEST(used_ms + 1, {now})",
       .delete_directly = DeleteDirectly,
       .select_payloads = "SELECT r.id, COALESCE(r.short_payload, r.payload) FROM {listed_rows}",
       // The LIMIT prevents the derived table from being merged.

@@ -66,7 +66,10 @@ class SqlStore final : public Store {
 
   Result<std::vector<Message>> Read(const std::string& destination, size_t limit,
                                     bool retries) override {
-    return queries_.Read(destination, limit, retries);
+    auto messages = queries_.Read(destination, limit, retries);
+    if (!messages.ok() || messages->empty()) return messages;
+    if (Status durable = MakeReadsDurable(destination); !durable.ok()) return durable;
+    return messages;
   }
 
   Status Delete(const std::string& destination, const std::vector<RowId>& rows) override {
@@ -221,6 +224,18 @@ class SqlStore final : public Store {
  private:
   static constexpr std::string_view kResume = "DELETE FROM #pauses WHERE destination = $1";
 
+  // A session ends with its server, so success also shows that no crash followed the reads.
+  Status MakeReadsDurable(const std::string& destination) {
+    constexpr std::string_view kWhat = "waiting until messages are durable";
+    if (dialect_.shows_early.empty()) return Ok();
+    if (!shows_early_) {
+      const auto early = runner_.Query(kWhat, dialect_.shows_early);
+      if (!early.ok()) return early.status();
+      shows_early_ = IntegerOf(early->at(0)[0]) != 0;
+    }
+    return *shows_early_ ? runner_.Change(kWhat, dialect_.flush_log, {destination}).status() : Ok();
+  }
+
   Status InsertBlocks(const std::string& destination, const std::vector<const Block*>& blocks) {
     Values values = {destination};
     const auto bind = [&values](adapters::Value value) {
@@ -269,6 +284,7 @@ class SqlStore final : public Store {
   const Dialect& dialect_;
   SqlRunner runner_;
   MessageQueries queries_{runner_};
+  std::optional<bool> shows_early_;
 };
 
 }  // namespace
