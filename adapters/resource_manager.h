@@ -345,9 +345,10 @@ class FinishSession {
   //   attached to their sessions and this user may not see and kill those. Otherwise OK.
   virtual Status CheckRole(const std::string& role) = 0;
 
-  // Whether the session has seen a condition that only Probe reports: a server whose transactions
-  // are read-only by default, or a prepared branch whose gid is unknown. Sends nothing.
-  virtual bool SeesProbeFinding() const { return false; }
+  // Identifies the conditions that the session knows of and that only Probe reports, such as a
+  // server that is read-only by default, or a prepared branch whose gid is unknown. Probe again
+  // when the value changes. Empty if there are none. Sends nothing.
+  virtual std::string SeenFindings() const { return ""; }
 
   // Deletes the witness rows (ConnectOptions::witness) of branches whose outcome will not be
   // queried again. By default there are no such rows.
@@ -441,6 +442,12 @@ struct Examination {
 class CurrentServer;
 class PromotedNames;
 
+struct ReplicaAddress {
+  std::string name;  // HOST:PORT, as configured.
+  std::string host;
+  uint16_t port = 0;
+};
+
 struct ConnectOptions {
   std::string cluster;   // Only gids of this cluster are ours.
   std::string resource;  // Only gids of this resource are ours.
@@ -463,6 +470,8 @@ struct ConnectOptions {
   std::chrono::milliseconds examine_timeout{2'000};  // For each step of Examine.
   // DatabaseUrl::parameters: validated, and named as in libpq for all databases.
   std::map<std::string, std::string> parameters{};
+  // MariaDB: the replicas to check for branches that a crash of the primary has left there.
+  std::vector<ReplicaAddress> watched_replicas{};
   // Set by the adapter: every new connection reports there which server it has reached.
   std::shared_ptr<CurrentServer> current_server{};
   // Set by the adapter, if its database needs local names.

@@ -1,5 +1,6 @@
 #include "adapters/common/branch_statements.h"
 
+#include "adapters/common/anchor.h"
 #include "adapters/common/own_vote_sql.h"
 #include "adapters/common/xid.h"
 #include "base/concat.h"
@@ -81,7 +82,11 @@ BranchStatements StatementsFor(const Kind& kind, const Gid& gid, const BranchTer
     steps.prepare_check_plan = WithGidParameter(statements.prepare.front(), gid);
     steps.one_phase_check_plan = WithGidParameter(statements.one_phase_check, gid);
   }
-  if (terms.promotion) kind.promote(gid, *terms.promotion, &statements);
+  if (terms.promotion) {
+    kind.promote(gid, *terms.promotion, &statements);
+  } else if (!terms.anchor.empty() && kind.add_anchor != nullptr) {
+    kind.add_anchor(AnchorSql(gid, terms.anchor), &statements);
+  }
   if (terms.outbox) kind.add_seal(kind.seal_sql(gid.gtrid, *terms.outbox), &statements);
   return statements;
 }

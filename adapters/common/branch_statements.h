@@ -21,6 +21,8 @@ struct BranchTerms {
   std::optional<Promotion> promotion{};
   // Set if the resource has an outbox: the name of its database, which PostgreSQL does not need.
   std::optional<std::string> outbox{};
+  // Set if the branch may be left to an agent: the database for its anchor (anchor.h).
+  std::string anchor{};
 };
 
 // Released clients parse every field but `steps`, so those texts must not change.

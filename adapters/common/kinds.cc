@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 
+#include "adapters/common/anchor.h"
 #include "adapters/common/branch_statements.h"
 #include "adapters/common/commit_order.h"
 #include "adapters/common/finishable.h"
@@ -106,6 +107,7 @@ constexpr std::array<Kind, 3> kKinds{{
      .manual_sql = [](const Gid& gid) { return XaManualSql("XA RECOVER FORMAT='SQL';", gid); },
      .needs_local_name = true,
      .promote = PromoteOnXa,
+     .add_anchor = AnchorOnMariadb,
      .seal_sql = XaSealSql,
      .add_seal = SealOnMariadb},
     {.name = "mysql",

@@ -146,6 +146,10 @@ struct Kind {
   // Changes the complete statements for a promoted branch.
   void (*promote)(const Gid& gid, const Promotion& promotion, BranchStatements* to) = nullptr;
 
+  // Adds AnchorSql to the complete statements. Null: the database needs no anchor, or can't skip it
+  // for a user without the privilege.
+  void (*add_anchor)(const std::string& sql, BranchStatements* to) = nullptr;
+
   // For a database with an outbox: the statement that precedes PREPARE, and its place in the
   // complete statements.
   std::string (*seal_sql)(const Gtrid& gtrid, const std::string& database) = nullptr;

@@ -5,6 +5,9 @@
 
 namespace assent::adapters {
 
+// Begins a compound statement of MariaDB.
+inline constexpr std::string_view kCompoundStart = "BEGIN NOT ATOMIC ";
+
 // The values of Kind::vote_itself.
 void PostgresVotesItself(const Gid& gid, const SessionMark& mark, BranchStatements* to);
 void MariadbVotesItself(const Gid& gid, const SessionMark& mark, BranchStatements* to);

@@ -1,7 +1,5 @@
 #include "adapters/common/promoted_names.h"
 
-#include <algorithm>
-
 namespace assent::adapters {
 
 void PromotedNames::Add(const std::string& name, const Gid& gid) {
@@ -24,17 +22,6 @@ std::string PromotedNames::NameOf(const Gid& gid) const {
   MutexLock lock(mutex_);
   const auto found = names_.find(gid);
   return found == names_.end() ? "" : found->second;
-}
-
-void PromotedNames::NoteScan(const std::string& unidentified) {
-  MutexLock lock(mutex_);
-  scans_ = unidentified == unidentified_ ? std::min(scans_ + 1, kScansBeforeReport) : 1;
-  unidentified_ = unidentified;
-}
-
-std::string PromotedNames::LastingUnidentified() const {
-  MutexLock lock(mutex_);
-  return scans_ == kScansBeforeReport ? unidentified_ : "";
 }
 
 }  // namespace assent::adapters

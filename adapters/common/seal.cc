@@ -1,16 +1,9 @@
 #include "adapters/common/seal.h"
 
-#include <string_view>
-
 #include "adapters/common/own_vote_sql.h"
 #include "base/concat.h"
 
 namespace assent::adapters {
-namespace {
-
-constexpr std::string_view kCompoundStart = "BEGIN NOT ATOMIC ";
-
-}  // namespace
 
 std::string PostgresSealSql(const Gtrid& gtrid, const std::string& /*database*/) {
   return Concat({"CALL assent_messages.seal('", ToString(gtrid), "')"});

@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace assent::adapters {
 
@@ -33,6 +34,16 @@ inline uint64_t ToUnsigned(std::string_view text) {
   uint64_t number = 0;
   std::from_chars(text.data(), text.data() + text.size(), number);
   return number;
+}
+
+// "a, b and 3 more".
+inline std::string FirstOf(const std::vector<std::string>& items, size_t count) {
+  std::string text;
+  for (size_t i = 0; i < items.size() && i < count; ++i) {
+    text.append(i == 0 ? "" : ", ").append(items[i]);
+  }
+  if (items.size() <= count) return text;
+  return text + " and " + std::to_string(items.size() - count) + " more";
 }
 
 }  // namespace assent::adapters

@@ -6,6 +6,7 @@ add_library(assent_mysql STATIC
   connection/connection.cc connection/errors.cc connection/kill.cc connection/limited_rows.cc
   connection/server_facts.cc connection/statement.cc connection/session_timeouts.cc
   connection/sql_session.cc connection/statement_cache.cc connection/delete_rows.cc
+  crash/local_recovery.cc crash/logged_endings.cc crash/replica_check.cc crash/replica_watch.cc
   doctor/examine.cc doctor/probe.cc doctor/rights.cc doctor/setup.cc doctor/replication_hazards.cc
   finish/app_session.cc finish/detached.cc finish/finish.cc finish/finish_memory.cc
   finish/finish_session.cc finish/inspect.cc finish/look_up.cc finish/origin.cc

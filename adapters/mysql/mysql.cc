@@ -43,6 +43,7 @@ class MysqlResourceManager final : public ResourceManager {
   explicit MysqlResourceManager(ConnectOptions options) : options_(std::move(options)) {
     options_.current_server = std::make_shared<CurrentServer>();
     options_.promoted_names = std::make_shared<PromotedNames>();
+    memory_->replica_watch.Start(options_);
   }
 
   std::variant<std::unique_ptr<WorkSession>, WorkError> OpenWorkSession() override {
@@ -74,8 +75,10 @@ class MysqlResourceManager final : public ResourceManager {
     auto opened = Open();
     if (auto* error = std::get_if<WorkError>(&opened)) return ToStatus(*error);
     IdentityReader reader(options_);
-    return RunProbe(*std::get<std::unique_ptr<Connection>>(opened), reader, memory_->succession,
-                    options_);
+    auto report = RunProbe(*std::get<std::unique_ptr<Connection>>(opened), reader,
+                           memory_->succession, options_);
+    if (report.ok()) AddSeenFindings(&*report);
+    return report;
   }
 
   Result<std::vector<branch::Inspection>> Inspect(const InspectRequest& request) override {
@@ -115,6 +118,7 @@ class MysqlResourceManager final : public ResourceManager {
     if (auto* error = std::get_if<WorkError>(&opened)) return ToStatus(*error);
     auto examined = mysql::Examine(std::get<std::unique_ptr<Connection>>(std::move(opened)),
                                    memory_->succession, limited, refused);
+    if (examined.ok()) AddSeenFindings(&examined->report);
     if (examined.ok() && !options_.witness) {
       examined->report.findings.push_back(
           {.name = "witness",
@@ -158,6 +162,9 @@ class MysqlResourceManager final : public ResourceManager {
   }
 
  private:
+  void AddSeenFindings(ProbeReport* report) const {
+    for (Finding& finding : memory_->Findings()) report->findings.push_back(std::move(finding));
+  }
   // Short timeouts, for calls on which an operator waits.
   ConnectOptions WithExamineTimeouts() const {
     ConnectOptions limited = options_;

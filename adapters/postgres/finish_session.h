@@ -53,7 +53,9 @@ class PostgresFinishSession final : public FinishSession {
   size_t BatchSizeMax() const override { return 32; }
   std::vector<FinishAnswer> FinishAll(const std::vector<FinishOrder>& orders) override;
   Result<std::vector<PreparedBranch>> Recover() override;
-  bool SeesProbeFinding() const override { return connection_->defaults_to_read_only(); }
+  std::string SeenFindings() const override {
+    return connection_->defaults_to_read_only() ? "read-only" : "";
+  }
   // One round trip for any number of branches; two where commits wait for a synchronous standby.
   Result<std::vector<PrepareAnswer>> LookUp(const std::vector<AppHeldBranch>& branches) override;
   Evidence SessionEvidence(const AppHeldBranch& branch) override;

@@ -2,6 +2,7 @@
 // waits for a signal.
 #include <signal.h>
 #include <unistd.h>
+#include <set>
 
 #include <cstdio>
 #include <map>
@@ -57,6 +58,12 @@ void RenewPasswords(agent::Options& options, const agent::Options& reread, Passw
   }
 }
 
+// The options allow only valid addresses.
+adapters::ReplicaAddress ReplicaAt(const std::string& address) {
+  const net::HostPort at = *net::SplitHostPort(address);
+  return {address, at.host, static_cast<uint16_t>(std::stoi(at.port))};
+}
+
 // The adapter of a resource, for gids of `cluster`.
 std::unique_ptr<adapters::ResourceManager> MakeManager(const agent::ResourceOptions& resource,
                                                        const adapters::Password& password,
@@ -75,14 +82,18 @@ std::unique_ptr<adapters::ResourceManager> MakeManager(const agent::ResourceOpti
   if (const auto seconds = connect.parameters.extract("connect_timeout")) {
     connect.connect_timeout = std::chrono::seconds(std::stoi(seconds.mapped()));
   }
+  std::set<std::string> watched(resource.replicas.begin(), resource.replicas.end());
+  watched.insert(resource.watched_replicas.begin(), resource.watched_replicas.end());
+  adapters::ConnectOptions watching = connect;
+  for (const std::string& address : watched)
+    watching.watched_replicas.push_back(ReplicaAt(address));
   // The options allow no kind without a maker.
-  auto primary = *adapters::MakeResourceManager(resource.kind, connect);
+  auto primary = *adapters::MakeResourceManager(resource.kind, watching);
   if (resource.replicas.empty()) return primary;
   std::vector<agent::NamedReplica> replicas;
   for (const std::string& address : resource.replicas) {
-    const net::HostPort at = *net::SplitHostPort(address);  // Nor any other address.
-    const auto port = static_cast<uint16_t>(std::stoi(at.port));
-    replicas.push_back({address, *adapters::MakeReplica(resource.kind, connect, at.host, port)});
+    const adapters::ReplicaAddress at = ReplicaAt(address);
+    replicas.push_back({address, *adapters::MakeReplica(resource.kind, connect, at.host, at.port)});
   }
   return agent::WithReplicas(std::move(primary),
                              std::make_unique<agent::ReplicaSet>(resource.name, std::move(replicas),

@@ -60,6 +60,8 @@ TEST(ReplicaOptionsTest, AMistakeIsNamedWithKeyValueAndRemedy) {
       {"replicas = ['r:1', 'r:1']", "replicas has \"r:1\" twice", "once"},
       {"replicas = ['db:5432']", "replicas has \"db:5432\"", "remove it"},
       {"replicas = [" + many + "]", "replicas has 17", "at most 16"},
+      {"kind = 'mariadb'\nwatched_replicas = ['r']", "watched_replicas has \"r\"", "HOST:PORT"},
+      {"watched_replicas = ['r:1']", "watched_replicas is set", "remove the key"},
       {"replica_lag_max_ms = 99", "replica_lag_max_ms", "100"},
   };
   for (const auto& one : cases) {

@@ -3,6 +3,7 @@
 #include <thread>
 #include <utility>
 
+#include "adapters/common/anchor.h"
 #include "adapters/common/commit_order.h"
 #include "adapters/common/current_server.h"
 #include "adapters/common/xid.h"
@@ -429,6 +430,7 @@ std::variant<StatementSuccess, WorkError> MysqlWorkSession::Perform(
   routines_.NoteStepSucceeded();
   StatementSuccess& ran = std::get<StatementSuccess>(answer);
   if (!ran.too_large.empty()) return TooLarge(sql, keep_on_error, ran.too_large);
+  has_written_ = has_written_ || (ran.rows_affected > 0 && !OnlyReads(sql));
   return std::move(ran);
 }
 
@@ -485,6 +487,7 @@ Result<StatementResult> MysqlWorkSession::ExecuteStreamed(const Statement& state
 void MysqlWorkSession::BranchOver() {
   state_ = State::kIdle;
   ahead_.reset();
+  has_written_ = false;
   leftovers_.AfterBranch(*connection_);
   Park();
 }
@@ -518,6 +521,10 @@ std::optional<WorkError> MysqlWorkSession::EndAndPrepare() {
   if (ahead_ && ahead_->prepare) {
     error = ahead_->progress.error;
   } else {
+    // The table is optional. After an error that ends the branch, XA END fails too.
+    if (!has_written_ && !options_.witness && !ordered_) {
+      (void)connection_->Run(AnchorSql(gid_, options_.database));
+    }
     connection_->tracked().gtid.clear();
     error = RunWhileWritable(*connection_, StepsToPrepare());
   }

@@ -175,6 +175,7 @@ class MysqlWorkSession final : public WorkSession {
   Gid gid_;
   bool read_only_ = false;
   bool must_not_write_ = false;
+  bool has_written_ = false;  // A statement of the branch has reported affected rows.
   bool ordered_ = false;
   bool snapshot_ = false;
   std::optional<FirstFailure> first_failure_;

@@ -32,9 +32,8 @@ std::variant<ServerFacts, SqlError> ReadFacts(Connection& connection) {
   auto variables = connection.Query(
       "SHOW SESSION VARIABLES WHERE Variable_name IN ('version', 'server_uuid', "
       "'xa_detach_on_prepare', 'innodb_rollback_on_timeout', 'autocommit', 'log_bin', "
-      "'binlog_format')");
+      "'binlog_format', 'server_id')");
   if (auto* error = std::get_if<SqlError>(&variables)) return *error;
-  bool log_bin = false;
   bool logs_rows = false;
   for (const Row& row : std::get<std::vector<Row>>(variables)) {
     const std::string& name = *row[0];
@@ -52,13 +51,15 @@ std::variant<ServerFacts, SqlError> ReadFacts(Connection& connection) {
     } else if (name == "autocommit") {
       facts.autocommit = on;
     } else if (name == "log_bin") {
-      log_bin = on;
+      facts.log_bin = on;
+    } else if (name == "server_id") {
+      facts.server_id = std::strtoull(value.c_str(), nullptr, 10);
     } else if (name == "binlog_format") {
       logs_rows = value == "ROW";
     }
   }
   const bool mariadb = facts.flavour == Flavour::kMariadb;
-  facts.logs_statements = mariadb && log_bin && !logs_rows;
+  facts.logs_statements = mariadb && facts.log_bin && !logs_rows;
   facts.asked_at = std::chrono::steady_clock::now();
   // ProxySQL answers a bare CONNECTION_ID() with its own id, but forwards a sum to the server.
   auto id =

@@ -32,8 +32,10 @@ struct ServerFacts {
   std::string server_uuid;           // MySQL only.
   bool detaches_on_prepare = false;  // MySQL from 8.0.29, unless switched off.
   bool rollback_on_timeout = false;  // A lock timeout rolls back the whole branch.
-  bool logs_statements = false;      // MariaDB with a binary log whose format is not ROW.
-  bool autocommit = true;            // The default for new sessions.
+  uint64_t server_id = 0;
+  bool log_bin = false;
+  bool logs_statements = false;  // MariaDB with a binary log whose format is not ROW.
+  bool autocommit = true;        // The default for new sessions.
 };
 
 // A session's state at login, after init_connect.

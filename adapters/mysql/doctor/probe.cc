@@ -5,7 +5,6 @@
 #include <map>
 #include <utility>
 
-#include "adapters/common/promoted_names.h"
 #include "adapters/common/promotion.h"
 #include "adapters/mysql/doctor/setup.h"
 #include "adapters/mysql/finish/listing.h"
@@ -160,17 +159,6 @@ bool IsLocal(const std::string& host) {
          host == "localhost";
 }
 
-Finding UnidentifiedFinding(const std::string& description) {
-  return {.name = "promoted branch",
-          .value = description,
-          .remedy =
-              "let the agent read the table, for example by ending DDL that waits for it. If "
-              "the row is missing and no other cluster uses this resource name, find the "
-              "outcome in the data, finish the branch with XA COMMIT or XA ROLLBACK, and make "
-              "replication include the table",
-          .urgent = true};
-}
-
 Status Lost(const std::string& what, const SqlError& error) {
   return Unavailable(what + ": " + TextOf(error));
 }
@@ -226,10 +214,6 @@ Result<ProbeReport> RunProbe(Connection& connection, IdentityReader& identity,
   prober.Settings();
 
   auto listed = ListPrepared(connection);
-  if (const std::string unidentified = options.promoted_names->LastingUnidentified();
-      !unidentified.empty()) {
-    report.findings.push_back(UnidentifiedFinding(unidentified));
-  }
   if (auto* error = std::get_if<SqlError>(&listed)) {
     if (connection.lost()) return Lost("XA RECOVER", *error);
     // MySQL's own message for the missing privilege suggests damaged data.

@@ -11,6 +11,7 @@
 
 #include "adapters/common/diagnosis.h"
 #include "adapters/common/text.h"
+#include "adapters/mysql/crash/logged_endings.h"
 #include "adapters/mysql/doctor/setup.h"
 #include "base/concat.h"
 
@@ -184,14 +185,30 @@ Status FindKeylessTables(const ConnectOptions& options, std::vector<std::string>
   return Ok();
 }
 
-std::string FirstTables(const std::vector<std::string>& tables) {
-  constexpr size_t kNamedMax = 10;
-  std::string text;
-  for (size_t i = 0; i < tables.size() && i < kNamedMax; ++i) {
-    text.append(i == 0 ? "" : ", ").append(tables[i]);
+// The precautions of docs/operations/mariadb-crashes.md.
+void CheckCrashPrecautions(Connection& connection, const ConnectOptions& options,
+                           ProbeReport* report) {
+  const auto status = connection.Query("SHOW GLOBAL STATUS LIKE 'Slaves_connected'");
+  const auto* rows = std::get_if<std::vector<Row>>(&status);
+  const uint64_t connected =
+      rows == nullptr || rows->empty() ? 0 : ToUnsigned(rows->front()[1].value_or(""));
+  const size_t watched = options.watched_replicas.size();
+  if (connected > watched) {
+    report->findings.push_back(
+        {.name = "watched_replicas",
+         .value = Concat({"replicas connected: ", std::to_string(connected),
+                          "; known to the agent: ", std::to_string(watched)}),
+         .remedy =
+             "list every replica in this key of the resource: otherwise a branch that a crash "
+             "of the primary leaves prepared on a replica is not reported"});
   }
-  if (tables.size() <= kNamedMax) return text;
-  return text + " and " + std::to_string(tables.size() - kNamedMax) + " more";
+  if (connected + watched == 0 || MayAvoidDuplicateEndings(connection)) return;
+  report->findings.push_back(
+      {.name = "binary log privileges",
+       .value = "missing",
+       .remedy = "grant them: otherwise the agent may log a commit twice after a crash of the "
+                 "primary, which stops the replicas with error 1397",
+       .sql = {GrantSql(connection, options.user, "BINLOG MONITOR, BINLOG ADMIN ON *.*")}});
 }
 
 }  // namespace
@@ -203,6 +220,9 @@ void CheckReplication(Connection& connection, const ConnectOptions& options, Pro
   // A replica often has semi-synchronous replication enabled for its promotion.
   if (IsFit(*report)) CheckSemiSync(connection, report);
   CheckLogFilters(connection, options.user, report);
+  if (connection.facts().flavour == Flavour::kMariadb) {
+    CheckCrashPrecautions(connection, options, report);
+  }
 
   std::vector<std::string> keyless;
   const Status searched = FindKeylessTables(options, &keyless);
@@ -210,7 +230,7 @@ void CheckReplication(Connection& connection, const ConnectOptions& options, Pro
   if (!keyless.empty()) {
     report->findings.push_back(
         {.name = "tables without a primary key",
-         .value = FirstTables(keyless),
+         .value = FirstOf(keyless, /*count=*/10),
          .remedy = Concat({"add a primary key to each table in which branches update or delete "
                            "rows: ",
                            kKeylessEffect})});

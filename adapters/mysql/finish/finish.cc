@@ -133,10 +133,15 @@ std::optional<FinishAnswer> JudgeByServer(const FinishTools& tools, const Finish
 // Determines the outcome of an unlisted branch from the server, and then from the evidence. If both
 // are inconclusive, the branch is a hazard. `unidentified` is that of the listing.
 FinishAnswer JudgeAbsence(const FinishTools& tools, const FinishRequest& request,
-                          const std::string& unidentified, FinishAnswer answer) {
-  if (request.decision == Decision::kCommit && !unidentified.empty()) {
-    answer.detail = kProvesNothing + unidentified;
-    return answer;
+                          Unidentified unidentified, FinishAnswer answer) {
+  if (request.decision == Decision::kCommit) {
+    if (!tools.memory.local_recovery.IsAnyLasting(unidentified)) {
+      DropShortLived(tools.connection, &unidentified);
+    }
+    if (!unidentified.empty()) {
+      answer.detail = kProvesNothing + unidentified.Text(tools.options.resource);
+      return answer;
+    }
   }
   const VoteEvidence evidence = ParseEvidence(request.evidence);
   if (auto judged = JudgeByServer(tools, request, evidence)) {
@@ -272,9 +277,29 @@ std::optional<FinishAnswer> UnlessDetached(const FinishTools& tools, const Finis
   return UnlessSettled(gone_since);
 }
 
+// Sets `logged`. Returns a result if that is not known yet.
+std::optional<FinishAnswer> UnlessLogChecked(const FinishTools& tools, FinishRequest& request) {
+  const auto preparer = ParseEvidence(request.evidence).preparer;
+  if (preparer && !IsOfEarlierStart(tools.connection.facts(), *preparer)) return std::nullopt;
+  const Gid& gid = request.gid;
+  LoggedEndings& log = tools.memory.logged_endings;
+  const auto ending = request.local_name.empty()
+                          ? log.Of(tools.connection, ToString(gid.gtrid), ToString(gid.bqual))
+                          : log.Of(tools.connection, request.local_name, gid.bqual.resource);
+  if (!ending.ok()) {
+    return FinishAnswer{.finish = Finish::kTransient,
+                        .detail = kNotSent + ending.status().message(),
+                        .session_lost = tools.connection.lost(),
+                        .no_effect = true};
+  }
+  request.logged =
+      *ending == (request.decision == Decision::kCommit ? Logged::kCommit : Logged::kRollback);
+  return std::nullopt;
+}
+
 // For a session that did not prepare the branch: the result to return instead of sending the
 // statement, if it must not be sent yet.
-std::optional<FinishAnswer> WhyNotYet(const FinishTools& tools, const FinishRequest& request) {
+std::optional<FinishAnswer> WhyNotYet(const FinishTools& tools, FinishRequest& request) {
   const auto gone_since = tools.memory.Of(request.gid).gone_since;
   if (gone_since) {
     if (auto settling = UnlessSettled(*gone_since)) return settling;
@@ -285,7 +310,8 @@ std::optional<FinishAnswer> WhyNotYet(const FinishTools& tools, const FinishRequ
   // that had it off.
   const bool tied = ParseEvidence(request.evidence).preparer.has_value();
   if (tools.connection.facts().detaches_on_prepare && !tied) return std::nullopt;
-  return UnlessDetached(tools, request);
+  if (auto attached = UnlessDetached(tools, request)) return attached;
+  return UnlessLogChecked(tools, request);
 }
 
 // Rule: never XA COMMIT ... ONE PHASE. MySQL accepts it for a prepared branch, and may then refuse
@@ -317,7 +343,8 @@ void NoteSent(FinishMemory& memory, const FinishRequest& request, const SqlError
 std::optional<SqlError> Send(Connection& connection, FinishMemory& memory,
                              const FinishRequest& request) {
   const bool sent = connection.Idle() != nullptr;
-  auto error = connection.Run(OnlyWhereWritable(connection.facts(), FinishSqlOf(request)));
+  const std::string sql = OnlyWhereWritable(connection.facts(), FinishSqlOf(request));
+  auto error = request.logged ? RunUnlogged(connection, sql) : connection.Run(sql);
   if (sent) NoteSent(memory, request, error ? &*error : nullptr, connection.lost());
   return error;
 }
@@ -346,6 +373,7 @@ FinishAnswer AnswerTo(const FinishTools& tools, FinishRequest& request,
   if (listing != nullptr && request.local_name.empty() &&
       listing->local_names.contains(request.gid)) {
     request.local_name = listing->local_names.at(request.gid);
+    if (auto unchecked = UnlessLogChecked(tools, request)) return *std::move(unchecked);
     return AnswerTo(tools, request, Send(tools.connection, tools.memory, request));
   }
   FinishAnswer answer =
@@ -400,6 +428,7 @@ std::vector<FinishAnswer> FinishBranches(const FinishTools& tools,
       if (known[i]->session_lost) connection.MarkLost();
       continue;
     }
+    if (requests[i].logged) continue;  // It is sent individually.
     sent.push_back(i);
     verbs.push_back(OnlyWhereWritable(connection.facts(), FinishSqlOf(requests[i])));
   }

@@ -21,6 +21,7 @@ struct FinishRequest {
   Evidence evidence;
   JournalState journal = JournalState::kNothing;
   std::string local_name{};  // Of a promoted branch. FinishBranch sets it.
+  bool logged = false;       // The binary log already has this statement. FinishBranch sets it.
 };
 
 // The state of a finish session that these functions use.

@@ -19,4 +19,10 @@ void FinishMemory::Change(const Gid& gid, const std::function<void(FinishRecord&
   oldest_first_.pop_front();
 }
 
+std::vector<Finding> FinishMemory::Findings() const {
+  std::vector<Finding> findings = replica_watch.Findings();
+  for (Finding& finding : local_recovery.Findings()) findings.push_back(std::move(finding));
+  return findings;
+}
+
 }  // namespace assent::adapters::mysql

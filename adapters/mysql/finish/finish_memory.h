@@ -8,6 +8,9 @@
 #include <optional>
 #include <unordered_map>
 
+#include "adapters/mysql/crash/local_recovery.h"
+#include "adapters/mysql/crash/logged_endings.h"
+#include "adapters/mysql/crash/replica_watch.h"
 #include "adapters/mysql/replication/succession.h"
 #include "base/ids.h"
 #include "base/mutex.h"
@@ -39,7 +42,13 @@ class FinishMemory {
   FinishRecord Of(const Gid& gid) const;
   void Change(const Gid& gid, const std::function<void(FinishRecord&)>& change);
 
+  // Those of `local_recovery` and `replica_watch`, which need more than one look at a server.
+  std::vector<Finding> Findings() const;
+
   Succession succession;
+  LoggedEndings logged_endings;
+  LocalRecovery local_recovery;
+  ReplicaWatch replica_watch;
 
  private:
   mutable Mutex mutex_;

@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "adapters/common/current_server.h"
-#include "adapters/common/promoted_names.h"
 #include "adapters/common/promotion.h"
 #include "adapters/common/xid.h"
 #include "adapters/mysql/finish/finish.h"
@@ -114,7 +113,7 @@ Result<std::vector<PreparedBranch>> MysqlFinishSession::Recover() {
   auto evidence = identity_.ReadEvidence(*connection_);
   if (!evidence.ok()) return evidence.status();
   EndTrials(std::move(listing.trials));
-  options_.promoted_names->NoteScan(listing.unidentified);
+  memory_->local_recovery.Scan(*connection_, listing, memory_->logged_endings);
   DeleteCommittedNames(*connection_);
   KeepOurs(&listing.gids);
   NoteListing(listing.gids);
@@ -158,7 +157,7 @@ Result<std::vector<PrepareAnswer>> MysqlFinishSession::LookUp(
   for (const AppHeldBranch& branch : branches) {
     votes.push_back(VoteOf(branch, look, FactsFor(branch.gid)));
     if (votes.back().error.cause == Cause::kNotPrepared && !listing.unidentified.empty()) {
-      votes.back().error.detail += "; " + listing.unidentified;
+      votes.back().error.detail += "; " + listing.unidentified.Text(options_.resource);
     }
     votes.back().stamp = StampAt(facts, options_, LastOf(facts.server_uuid, listing.executed));
   }
@@ -185,8 +184,12 @@ Status MysqlFinishSession::CheckRole(const std::string& role) {
   return privileges.empty() ? Ok() : PermissionDenied(RightsRemedy(privileges, options_.user));
 }
 
-bool MysqlFinishSession::SeesProbeFinding() const {
-  return !options_.promoted_names->LastingUnidentified().empty();
+std::string MysqlFinishSession::SeenFindings() const {
+  std::string seen;
+  for (const Finding& finding : memory_->Findings()) {
+    if (finding.urgent) seen += finding.name + finding.value;
+  }
+  return seen;
 }
 
 Status MysqlFinishSession::Forget(const std::vector<Gid>& gids) {

@@ -35,7 +35,7 @@ class MysqlFinishSession final : public FinishSession {
   // user, returns PERMISSION_DENIED if that user could not kill the session to which a branch is
   // attached. Only a new session sees a GRANT.
   Status CheckRole(const std::string& role) override;
-  bool SeesProbeFinding() const override;
+  std::string SeenFindings() const override;
   Status Forget(const std::vector<Gid>& gids) override;
   Result<std::vector<Gid>> OldWitnesses() override;
   Result<std::vector<branch::LockWait>> LockWaits() override;

@@ -255,7 +255,8 @@ Result<std::vector<Inspection>> Inspect(Connection& connection, const ConnectOpt
                                         const FinishMemory& memory, const InspectRequest& request) {
   auto answer = ListAndCheckPrimary(connection);
   if (const auto* error = std::get_if<SqlError>(&answer)) return WhyNotListed(*error, options.user);
-  const Listing& listing = std::get<Listing>(answer);
+  auto& listing = std::get<Listing>(answer);
+  DropShortLived(connection, &listing.unidentified);
   if (Status primary = RequirePrimary(listing.why_not_primary); !primary.ok()) return primary;
   const std::unordered_set<Gid> listed(listing.gids.begin(), listing.gids.end());
   std::vector<Inspection> inspections;
@@ -284,7 +285,7 @@ Result<std::vector<Inspection>> Inspect(Connection& connection, const ConnectOpt
       Inspection& one = inspections.emplace_back();
       one.gid = branch.gid;
       if (!listed.contains(branch.gid) && !listing.unidentified.empty()) {
-        one.evidence = "not listed, but " + listing.unidentified;
+        one.evidence = "not listed, but " + listing.unidentified.Text(options.resource);
         continue;
       }
       if (!listed.contains(branch.gid)) {
@@ -313,7 +314,8 @@ Result<std::vector<Inspection>> Inspect(Connection& connection, const ConnectOpt
     }
   }
   if (request.list_all) {
-    if (!listing.unidentified.empty()) return Unavailable(listing.unidentified);
+    if (!listing.unidentified.empty())
+      return Unavailable(listing.unidentified.Text(options.resource));
     for (const Gid& gid : listing.gids) {
       if (gid.gtrid.cluster != options.cluster) continue;
       inspections.push_back({.gid = gid,

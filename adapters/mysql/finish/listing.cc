@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdlib>
 #include <set>
+#include <thread>
 #include <utility>
 
 #include "adapters/common/promoted_names.h"
@@ -29,7 +30,7 @@ struct ListedXid {
     return std::strtoll(text.value_or("0").c_str(), nullptr, 10);
   }
 
-  // Empty unless it is a promoted branch of this resource.
+  // Empty unless it has a local name of this resource.
   std::string LocalName(const std::string& resource) const {
     if (format_id != kLocalXidFormatId) return "";
     std::string name = data.substr(0, gtrid_bytes);
@@ -42,10 +43,22 @@ struct ListedXid {
   std::string data;
 };
 
-// Adds the gids of the promoted branches to the listing. An unreadable table does not fail the
+// Removes the names that the server no longer lists.
+std::optional<SqlError> KeepListed(Connection& connection, std::set<std::string>* names) {
+  auto again = connection.Query(kXaRecover);
+  if (auto* error = std::get_if<SqlError>(&again)) return std::move(*error);
+  std::set<std::string> kept;
+  for (const Row& row : std::get<std::vector<Row>>(again)) {
+    kept.insert(names->extract(ListedXid(row).LocalName(connection.options().resource)));
+  }
+  *names = std::move(kept);
+  return std::nullopt;
+}
+
+// Finds the gid or the marker of each local name. An unreadable table does not fail the
 // listing, because all other branches depend on it.
-std::optional<SqlError> AddPromoted(Connection& connection, Listing* to) {
-  std::set<std::string> listed = to->promoted;
+std::optional<SqlError> IdentifyNames(Connection& connection, Listing* to) {
+  std::set<std::string> listed = to->names;
   const ConnectOptions& options = connection.options();
   const auto add = [&](const std::string& name, const Gid& gid) {
     options.promoted_names->Add(name, gid);
@@ -59,28 +72,22 @@ std::optional<SqlError> AddPromoted(Connection& connection, Listing* to) {
   });
   if (listed.empty()) return std::nullopt;
   std::string reason = "it has no row in assent_names";
-  auto read = ReadLocalNames(connection);
+  auto read = ReadLocalNames(connection, listed);
   if (auto* error = std::get_if<SqlError>(&read)) {
     if (connection.lost()) return std::move(*error);
     reason = "assent_names can't be read (" + TextOf(*error) + ")";
   } else {
-    for (const auto& [name, gid] : std::get<LocalNames>(read)) {
+    for (const auto& [name, gid] : std::get<LocalNames>(read).gids) {
       if (listed.erase(name) > 0) add(name, gid);
+    }
+    for (const auto& [name, marker] : std::get<LocalNames>(read).markers) {
+      if (listed.erase(name) > 0) to->markers.emplace(name, marker);
     }
   }
   if (listed.empty()) return std::nullopt;
+  to->unidentified = {std::move(listed), std::move(reason)};
   // A branch that has ended since the listing may have no row.
-  auto again = connection.Query(kXaRecover);
-  if (auto* error = std::get_if<SqlError>(&again)) return std::move(*error);
-  std::string least;
-  for (const Row& row : std::get<std::vector<Row>>(again)) {
-    std::string name = ListedXid(row).LocalName(options.resource);
-    if (listed.contains(name) && (least.empty() || name < least)) least = std::move(name);
-  }
-  if (least.empty()) return std::nullopt;
-  to->unidentified = "the gid of the prepared branch " + LocalXaLiteral(least, options.resource) +
-                     " is unknown, because " + reason;
-  return std::nullopt;
+  return KeepListed(connection, &to->unidentified.names);
 }
 
 std::variant<Listing, SqlError> ReadListing(Connection& connection,
@@ -96,14 +103,19 @@ std::variant<Listing, SqlError> ReadListing(Connection& connection,
     std::string trial = TrialFromXaRecover(xid.format_id, xid.gtrid_bytes, xid.data);
     if (!trial.empty()) listing.trials.push_back(std::move(trial));
     std::string name = xid.LocalName(connection.options().resource);
-    if (!name.empty()) listing.promoted.insert(std::move(name));
+    if (!name.empty()) listing.names.insert(std::move(name));
   }
-  if (listing.promoted.empty()) return listing;
-  if (auto error = AddPromoted(connection, &listing)) return *std::move(error);
+  if (listing.names.empty()) return listing;
+  if (auto error = IdentifyNames(connection, &listing)) return *std::move(error);
   return listing;
 }
 
 }  // namespace
+
+std::string Unidentified::Text(const std::string& resource) const {
+  return "the gid of the prepared branch " + LocalXaLiteral(*names.begin(), resource) +
+         " is unknown, because " + reason;
+}
 
 std::variant<Listing, SqlError> ListPrepared(Connection& connection) {
   return ReadListing(connection, connection.Query(kXaRecover));
@@ -129,6 +141,34 @@ std::variant<Listing, SqlError> ListAndCheckPrimary(Connection& connection) {
   }
   listing->why_not_primary = WhyNotPrimaryBy(connection.facts(), answers);
   return read;
+}
+
+void DropShortLived(Connection& connection, Unidentified* unidentified) {
+  constexpr std::chrono::milliseconds kPauseMax{64};
+  for (std::chrono::milliseconds pause{4}; pause <= kPauseMax && !unidentified->empty();
+       pause *= 2) {
+    std::this_thread::sleep_for(pause);
+    if (KeepListed(connection, &unidentified->names)) return;
+  }
+}
+
+Result<std::set<std::string>> ListOwnXids(Connection& connection) {
+  const ConnectOptions& options = connection.options();
+  const auto answer = connection.Query(kXaRecover);
+  if (const auto* error = std::get_if<SqlError>(&answer)) return WhyNotListed(*error, options.user);
+  std::set<std::string> xids;
+  for (const Row& row : std::get<std::vector<Row>>(answer)) {
+    const ListedXid xid(row);
+    const auto gid = GidFromXaRecover(xid.format_id, xid.gtrid_bytes, xid.bqual_bytes, xid.data);
+    if (gid ? !IsOurs(*gid, options.cluster, options.resource)
+            : xid.LocalName(options.resource).empty()) {
+      continue;
+    }
+    // Neither form has a character that needs escaping.
+    xids.insert("'" + xid.data.substr(0, xid.gtrid_bytes) + "','" +
+                xid.data.substr(xid.gtrid_bytes) + "'," + std::to_string(xid.format_id));
+  }
+  return xids;
 }
 
 std::optional<Gid> GidOfListed(const Row& row, const ConnectOptions& options) {

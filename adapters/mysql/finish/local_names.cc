@@ -1,6 +1,7 @@
 #include "adapters/mysql/finish/local_names.h"
 
 #include <chrono>
+#include <sstream>
 #include <utility>
 #include <vector>
 
@@ -35,24 +36,44 @@ std::variant<std::vector<Row>, SqlError> QueryAtLevel(Connection& connection,
   return std::move(answers.back());
 }
 
+std::optional<CommitMarker> ParseMarker(const std::string& text) {
+  std::istringstream fields(text);
+  std::string word;
+  CommitMarker marker;
+  fields >> word >> marker.server_id >> marker.connection_id >> marker.time;
+  if (fields.fail() || word != "local") return std::nullopt;
+  return marker;
+}
+
 }  // namespace
 
-std::variant<LocalNames, SqlError> ReadLocalNames(Connection& connection) {
+std::variant<LocalNames, SqlError> ReadLocalNames(Connection& connection,
+                                                  const std::set<std::string>& names) {
+  constexpr size_t kNamesAtOnce = 500;
   const ConnectOptions& options = connection.options();
-  // The LIMIT overrides sql_select_limit.
-  auto answer = QueryAtLevel(connection, "READ UNCOMMITTED",
-                             "SELECT /*M! SQL_NO_CACHE */ name, gid FROM " +
-                                 NamesTable(options.database) + " LIMIT 18446744073709551615");
-  if (auto* error = std::get_if<SqlError>(&answer)) return std::move(*error);
-  LocalNames names;
-  for (const Row& row : std::get<std::vector<Row>>(answer)) {
-    const std::string name = row[0].value_or("");
-    Result<Gid> gid = ParseGid(row[1].value_or(""));
-    if (IsLocalName(name) && gid.ok() && gid->bqual.resource == options.resource) {
-      names.emplace(name, *std::move(gid));
+  LocalNames found;
+  for (auto next = names.begin(); next != names.end();) {
+    std::string list;
+    for (size_t count = 0; count < kNamesAtOnce && next != names.end(); ++count, ++next) {
+      list += (count == 0 ? "'" : ",'") + *next + "'";
+    }
+    // MariaDB's query cache would hide uncommitted rows.
+    auto answer =
+        QueryAtLevel(connection, "READ UNCOMMITTED",
+                     "SELECT /*M! SQL_NO_CACHE */ name, gid FROM " + NamesTable(options.database) +
+                         " WHERE name IN (" + list + ") LIMIT " + kNoSelectLimit);
+    if (auto* error = std::get_if<SqlError>(&answer)) return std::move(*error);
+    for (const Row& row : std::get<std::vector<Row>>(answer)) {
+      const std::string name = row[0].value_or("");
+      const std::string text = row[1].value_or("");
+      if (Result<Gid> gid = ParseGid(text); gid.ok() && gid->bqual.resource == options.resource) {
+        found.gids.emplace(name, *std::move(gid));
+      } else if (const auto marker = ParseMarker(text)) {
+        found.markers.emplace(name, *marker);
+      }
     }
   }
-  return names;
+  return found;
 }
 
 void DeleteCommittedNames(Connection& connection) {

@@ -11,6 +11,7 @@
 #include <variant>
 
 #include "adapters/mysql/connection/connection.h"
+#include "adapters/mysql/finish/listing.h"
 #include "adapters/mysql/replication/primary.h"
 #include "base/ids.h"
 
@@ -25,7 +26,7 @@ class ServerWatch {
     bool listed = false;  // The branch is listed as prepared.
     // When the preparing session was seen to have ended; unset if it is in the process list.
     std::optional<Time> gone_since;
-    std::string unidentified{};  // As in mysql::Listing.
+    Unidentified unidentified{};
   };
   // Checks a branch that connection `preparer` has prepared. A user without the PROCESS privilege
   // sees only its own connections, which are the agent's. Without the privilege to list branches

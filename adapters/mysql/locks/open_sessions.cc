@@ -26,7 +26,7 @@ branch::OpenSession SessionWithId(const std::string& id) {
 // A client that repeats Begin after a lost reply registers one local name under several gids. The
 // name of a suspect is therefore used only to find its session.
 bool IsPreparedIn(const Listing& listing, const Gid& gid, const std::string& local_name) {
-  return std::ranges::binary_search(listing.gids, gid) || listing.promoted.contains(local_name);
+  return std::ranges::binary_search(listing.gids, gid) || listing.names.contains(local_name);
 }
 
 }  // namespace

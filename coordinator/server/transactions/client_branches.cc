@@ -37,6 +37,7 @@ BegunBranch Describe(const Node& node, const BranchAsked& asked) {
                      .app_held = asked.app_held.has_value(),
                      .mark = asked.mark};
   if (!asked.app_held) return branch;
+  branch.left_to_agent = asked.app_held->finisher == Finisher::kAgent;
   if (const ServedResource* served = node.agents().AsServed(asked.resource)) {
     branch.served = *served;
     branch.served.outbox = node.HasOutbox(asked.resource);
@@ -73,6 +74,7 @@ Answer<AddBranchAnswer> AddBranch(Node& node, LiveTransactions& live, const AddB
                          .remaining = transaction.deadline - node.now(),
                          .isolation = transaction.isolation};
   answer.branch.gid = *gid;
+  if (!call.join_id.empty()) answer.branch.left_to_agent = true;
   ASSENT_FAILPOINT("coord.register.before_reply");
   return answer;
 }

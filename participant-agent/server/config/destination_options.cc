@@ -170,6 +170,7 @@ Options WithServiceResources(Options options) {
         *std::ranges::find(options.resources, service.resource, &ResourceOptions::name);
     resource.service_of = std::exchange(resource.name, service.settings.name);
     resource.replicas.clear();
+    resource.watched_replicas.clear();
     options.resources.push_back(std::move(resource));
   }
   return options;

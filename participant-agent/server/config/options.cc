@@ -60,6 +60,9 @@ void AddResourceOptions(ResourceOptions& row, OptionSet& set) {
           "Maximum replication lag. A replica is used only while its lag is known to be within "
           "this limit.")
       .Between(100, 600'000);
+  set.Add("watched_replicas", &row.watched_replicas,
+          "MariaDB: further replicas, each HOST:PORT, which serve no reads. The agent checks these "
+          "and `replicas` for prepared branches that a crash of the primary has left there.");
   MarkKeysOmitted(&row);
 }
 
@@ -158,24 +161,22 @@ void AddOptions(OptionSet& set, Options* options) {
 
 namespace {
 
-void CheckReplicas(const ResourceOptions& resource, const std::string& where,
-                   std::vector<std::string>* problems) {
-  if (resource.replicas.size() > kReplicasMax) {
-    problems->push_back(where + ".replicas has " + std::to_string(resource.replicas.size()) +
+void CheckReplicas(const ResourceOptions& resource, const std::vector<std::string>& addresses,
+                   const std::string& key, std::vector<std::string>* problems) {
+  if (addresses.size() > kReplicasMax) {
+    problems->push_back(key + " has " + std::to_string(addresses.size()) +
                         " entries: list at most " + std::to_string(kReplicasMax));
   }
   std::set<std::string> seen;
-  for (const std::string& address : resource.replicas) {
-    const std::string entry = where + ".replicas has \"" + address + "\"";
+  for (const std::string& address : addresses) {
+    const std::string entry = key + " has \"" + address + "\"";
     const std::optional<net::HostPort> at = net::SplitHostPort(address);
     if (!net::CheckDialAddress("replicas", address).ok()) {
       problems->push_back(entry + ": write HOST:PORT or [IPv6]:PORT, such as 10.0.0.14:5432");
     } else if (!seen.insert(address).second) {
       problems->push_back(entry + " twice: list each replica once");
     } else if (at->host == resource.host && at->port == std::to_string(resource.port)) {
-      problems->push_back(entry +
-                          ", which is the resource's own host and port: remove it; reads already "
-                          "fall back to the primary");
+      problems->push_back(entry + ", which is the resource's own host and port: remove it");
     }
   }
 }
@@ -209,7 +210,13 @@ void CheckResource(const ResourceOptions& resource, size_t index, std::set<std::
     problems->push_back(where + ".tls_ca_file is \"" + resource.tls_ca_file +
                         "\": " + std::strerror(errno));
   }
-  CheckReplicas(resource, where, problems);
+  CheckReplicas(resource, resource.replicas, where + ".replicas", problems);
+  CheckReplicas(resource, resource.watched_replicas, where + ".watched_replicas", problems);
+  // The kind "mysql" may also name a MariaDB server.
+  if (!resource.watched_replicas.empty() && kind != nullptr && !kind->needs_local_name) {
+    problems->push_back(where + ".watched_replicas is set, but the replicas of " +
+                        std::string(kind->product) + " need no such check: remove the key");
+  }
 }
 
 bool IsWildcard(const std::string& host) {

@@ -32,6 +32,7 @@ struct ResourceOptions {
   bool queries = true;
   std::vector<std::string> replicas;  // HOST:PORT of each.
   std::chrono::milliseconds replica_lag_max{1'000};
+  std::vector<std::string> watched_replicas{};
   std::string url{};
   std::string url_env{};
   // The parts of the URL that have no key. Parsing stores its other parts in the fields above.

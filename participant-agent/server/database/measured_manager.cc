@@ -189,7 +189,7 @@ class MeasuredFinishSession final : public adapters::FinishSession {
     return session_->SessionEvidence(branch);
   }
   Status CheckRole(const std::string& role) override { return session_->CheckRole(role); }
-  bool SeesProbeFinding() const override { return session_->SeesProbeFinding(); }
+  std::string SeenFindings() const override { return session_->SeenFindings(); }
   Status Forget(const std::vector<Gid>& gids) override { return session_->Forget(gids); }
   Result<std::vector<Gid>> OldWitnesses() override { return session_->OldWitnesses(); }
   Result<std::vector<branch::LockWait>> LockWaits() override {

@@ -94,7 +94,7 @@ void ResourceWatcher::Run() {
   Trouble trouble = Trouble::kNone;
   Duration next{};
   int left_out = 0;
-  bool sees_finding = false;
+  std::string seen_findings;
   do {
     owed = owed || ask_all;
     if (probe_due_.exchange(false)) fit = false;
@@ -109,8 +109,8 @@ void ResourceWatcher::Run() {
       owed = owed && listing != Trouble::kNone;
     }
     // Such a server still lists and ends branches, so only a probe reports it.
-    if (trouble == Trouble::kNone && session_ && session_->SeesProbeFinding() != sees_finding) {
-      sees_finding = !sees_finding;
+    if (trouble == Trouble::kNone && session_ && session_->SeenFindings() != seen_findings) {
+      seen_findings = session_->SeenFindings();
       trouble = Probe(&reached);
     }
     fit = trouble == Trouble::kNone;

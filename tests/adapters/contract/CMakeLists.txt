@@ -1,7 +1,7 @@
 # The contract of adapters/resource_manager.h, compiled once and run on every database. The label
 # mysql means servers that have to be fetched.
 add_library(assent_adapter_contract OBJECT
-  contract_fixture.cc examine_test.cc finish_test.cc locks_test.cc promotion_test.cc result_test.cc session_test.cc silence_test.cc snapshot_test.cc work_test.cc)
+  anchor_test.cc contract_fixture.cc examine_test.cc finish_test.cc locks_test.cc promotion_test.cc result_test.cc session_test.cc silence_test.cc snapshot_test.cc work_test.cc)
 target_include_directories(assent_adapter_contract PUBLIC ${PROJECT_SOURCE_DIR})
 target_link_libraries(assent_adapter_contract
   PUBLIC assent::adapters assent::test_support GTest::gmock PRIVATE assent::warnings)

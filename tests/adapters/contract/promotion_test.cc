@@ -5,7 +5,7 @@
 #include <future>
 
 #include "adapters/common/branch_statements.h"
-#include "adapters/common/promoted_names.h"
+#include "adapters/mysql/crash/local_recovery.h"
 #include "base/random.h"
 #include "tests/adapters/contract/contract_fixture.h"
 
@@ -247,16 +247,16 @@ TEST_P(PromotingXa, BranchWithoutARowMakesAbsenceUnproven) {
       return one.urgent && one.value.find(member.Xid()) != std::string::npos;
     });
   };
-  for (int scan = 0; scan < PromotedNames::kScansBeforeReport; ++scan) {
-    EXPECT_FALSE(finish->SeesProbeFinding() || reported());
+  for (int scan = 0; scan < mysql::LocalRecovery::kScansBeforeReport; ++scan) {
+    EXPECT_FALSE(!finish->SeenFindings().empty() || reported());
     ASSERT_TRUE(finish->Recover().ok());
   }
-  EXPECT_TRUE(finish->SeesProbeFinding() && reported());
+  EXPECT_TRUE(!finish->SeenFindings().empty() && reported());
 
   ASSERT_TRUE(member.Send(member.statements.steps.commit));
   EXPECT_EQ(EndByAgent(Decision::kCommit, member.branch.gid, evidence), Finish::kDone);
   ASSERT_TRUE(finish->Recover().ok());
-  EXPECT_FALSE(finish->SeesProbeFinding() || reported());
+  EXPECT_FALSE(!finish->SeenFindings().empty() || reported());
 }
 
 // The reply to the first Begin was lost, so two gids have the same local name.

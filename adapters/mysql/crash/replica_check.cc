@@ -1,0 +1,144 @@
+#include "adapters/mysql/crash/replica_check.h"
+
+#include <algorithm>
+#include <vector>
+
+#include "adapters/common/replica.h"
+#include "adapters/common/text.h"
+#include "adapters/mysql/finish/listing.h"
+#include "adapters/mysql/replication/gtid.h"
+
+namespace assent::adapters::mysql {
+namespace {
+
+constexpr int kBlockedSamplesMin = 10;
+constexpr int kXidProbesMax = 100;  // For each sample.
+
+// Replication waits for a row lock, or has stopped after such a wait expired.
+constexpr char kWaitsForLock[] =
+    "SELECT IF(SUM(variable_name = 'SLAVES_RUNNING' AND variable_value > 0),"
+    " SUM(variable_name = 'INNODB_ROW_LOCK_CURRENT_WAITS' AND variable_value > 0),"
+    " SUM(variable_name = 'INNODB_ROW_LOCK_TIME_MAX'"
+    " AND variable_value > 900 * @@global.innodb_lock_wait_timeout))"
+    " FROM information_schema.global_status";
+
+Result<std::string> SingleValue(Connection& connection, const std::string& sql) {
+  const auto answer = connection.Query(sql);
+  if (const auto* error = std::get_if<SqlError>(&answer)) return Unavailable(TextOf(*error));
+  return std::get<std::vector<Row>>(answer).at(0)[0].value_or("");
+}
+
+// Unlike XA RECOVER, this also finds a branch that is logged but still being prepared.
+bool IsUnknownTo(Connection& connection, const std::string& xid) {
+  const auto answers =
+      connection.QueryEach({"XA START " + xid, "XA END " + xid, "XA ROLLBACK " + xid});
+  const bool failed = std::holds_alternative<SqlError>(answers.back());
+  if (failed && answers.size() > 1) connection.MarkLost();
+  return !failed;
+}
+
+}  // namespace
+
+ReplicaCheck::ReplicaCheck(const ConnectOptions& primary, const ReplicaAddress& replica)
+    : address_(replica.name), primary_{primary} {
+  primary_.options.connect_timeout = primary_.options.finish_timeout = kReplicaTimeout;
+  replica_.options = primary_.options;
+  replica_.options.host = replica.host;
+  replica_.options.port = replica.port;
+  replica_.options.current_server = nullptr;
+}
+
+Status ReplicaCheck::Server::Connect() {
+  if (connection != nullptr && connection->Idle() != nullptr) return Ok();
+  auto opened = Connection::Open(options, Purpose::kFinish);
+  if (const auto* error = std::get_if<WorkError>(&opened)) return Unavailable(error->detail);
+  connection = std::get<std::unique_ptr<Connection>>(std::move(opened));
+  return Ok();
+}
+
+std::optional<Finding> ReplicaCheck::Run() {
+  const Status sampled = Sample();
+  std::vector<std::string> xids;
+  for (const auto& [xid, suspect] : suspects_) {
+    if (suspect.reported) xids.push_back(xid);
+  }
+  if (!xids.empty()) {
+    return Finding{
+        .name = "prepared only on replica " + address_,
+        .value = FirstOf(xids, kXidsNamedMax),
+        .remedy =
+            "do not promote this replica yet. Skip any branch whose XA COMMIT or XA ROLLBACK is in "
+            "the primary's binary log. A crash of the primary has rolled back the others: on every "
+            "replica, run SET sql_log_bin = 0, XA ROLLBACK for each, and START REPLICA; see "
+            "docs/operations/mariadb-crashes.md, \"Branches that only replicas have\"",
+        .urgent = true};
+  }
+  if (sampled.ok()) return std::nullopt;
+  return Finding{.name = "prepared branches on " + address_,
+                 .value = "not checked: " + sampled.message(),
+                 .remedy =
+                     "check that the agent can log in to this replica, or remove it from "
+                     "the resource's configuration"};
+}
+
+Status ReplicaCheck::Sample() {
+  if (Status connected = replica_.Connect(); !connected.ok()) return connected;
+  Connection& replica = *replica_.connection;
+  if (replica.facts().flavour != Flavour::kMariadb) return Ok();
+  // Before the listing, so that a branch that has ended by this position is not in it.
+  const auto applied = SingleValue(replica, "SELECT @@global.gtid_slave_pos");
+  if (!applied.ok()) return applied.status();
+  auto listed = ListOwnXids(replica);
+  if (!listed.ok()) return listed.status();
+  std::erase_if(suspects_, [&](const auto& suspect) { return !listed->contains(suspect.first); });
+  for (const std::string& xid : *listed) {
+    if (listed_.contains(xid)) suspects_.try_emplace(xid);
+  }
+  listed_ = *std::move(listed);
+  if (suspects_.empty()) return Ok();
+
+  if (Status asked = AskPrimary(); !asked.ok()) return asked;
+  const auto blocked = IsBlocked(*applied);
+  if (!blocked.ok()) return blocked.status();
+  for (auto& [xid, suspect] : suspects_) {
+    if (suspect.ended_by && (*blocked || HasAll(Flavour::kMariadb, *applied, *suspect.ended_by))) {
+      suspect.reported = true;
+    }
+  }
+  return Ok();
+}
+
+Status ReplicaCheck::AskPrimary() {
+  if (Status connected = primary_.Connect(); !connected.ok()) return connected;
+  Connection& primary = *primary_.connection;
+  if (Status writable = RequirePrimary(WhyNotPrimary(primary)); !writable.ok()) {
+    primary.MarkLost();  // The next connection may reach the new primary.
+    return writable;
+  }
+  const auto prepared = ListOwnXids(primary);
+  if (!prepared.ok()) return prepared.status();
+  std::vector<Suspect*> ended;
+  int probes = 0;
+  for (auto& [xid, suspect] : suspects_) {
+    if (prepared->contains(xid)) {
+      suspect = {};
+    } else if (!suspect.ended_by && ++probes <= kXidProbesMax && IsUnknownTo(primary, xid)) {
+      ended.push_back(&suspect);
+    }
+  }
+  const auto position = SingleValue(primary, "SELECT @@global.gtid_binlog_pos");
+  if (!position.ok()) return position.status();
+  for (Suspect* suspect : ended) suspect->ended_by = *position;
+  return Ok();
+}
+
+// A replica that waits for the branch's locks never reaches the position that would be proof.
+Result<bool> ReplicaCheck::IsBlocked(const std::string& applied) {
+  const auto waits = SingleValue(*replica_.connection, kWaitsForLock);
+  if (!waits.ok()) return waits.status();
+  if (std::exchange(blocked_at_, applied) != applied) blocked_samples_ = 0;
+  if (*waits != "0") blocked_samples_ = std::min(blocked_samples_ + 1, kBlockedSamplesMin);
+  return blocked_samples_ == kBlockedSamplesMin;
+}
+
+}  // namespace assent::adapters::mysql
