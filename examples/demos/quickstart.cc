@@ -257,6 +257,7 @@ int RunQuickstart(const Options& options) {
   DeploymentOptions cluster_options;
   cluster_options.three_phase = options.protocol == "3pc";
   cluster_options.http_calls = true;
+  cluster_options.mariadb_log_bin = true;
   cluster_options.bin_dir = options.programs;
   cluster_options.coordinators = options.coordinators;
   if (options.coordinators == 0) cluster_options.coordinators = on_etcd ? 2 : 3;

@@ -50,7 +50,7 @@ Result<std::unique_ptr<Deployment>> Deployment::Start(const DeploymentOptions& o
     if (!other.ok()) return other.status();
     made->mariadb_ = std::move(*other);
   } else {
-    auto mariadb = MariadbServer::Create();
+    auto mariadb = MariadbServer::Create({.log_bin = options.mariadb_log_bin});
     if (!mariadb.ok()) return mariadb.status();
     made->mariadb_ = std::move(*mariadb);
   }

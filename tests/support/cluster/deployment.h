@@ -24,6 +24,7 @@ struct DeploymentOptions {
   PostgresOptions postgres;
   // Makes what stands in the place of MariaDB. Empty: MariaDB.
   std::function<Result<std::unique_ptr<Mysqld>>()> in_place_of_mariadb;
+  bool mariadb_log_bin = false;
   int coordinators = 1;
   // A group of one too can be joined by others later.
   bool can_grow = false;
