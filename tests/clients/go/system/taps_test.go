@@ -88,7 +88,9 @@ func tappedClient(t *testing.T, config assent.Config) (*assent.Client, *tap) {
 }
 
 // The first text that a request to a database contains gives it its name.
-var requestNames = [][2]string{{"PREPARE TRANSACTION", "prepare"}, {"XA PREPARE", "prepare"},
+var requestNames = [][2]string{
+	{"ONE PHASE", "commit"}, {"@assent_writes", "end"}, // Those of a local XA commit contain several other texts.
+	{"PREPARE TRANSACTION", "prepare"}, {"XA PREPARE", "prepare"},
 	{"COMMIT PREPARED", "commit"}, {"XA COMMIT", "commit"}, {"; COMMIT", "local-commit"},
 	{"pg_current_xact_id", "check"}, {"ROLLBACK", "rollback"}, {"BEGIN", "begin"}, {"XA START", "begin"},
 	{"XA END", "end"}, {"INSERT", "insert"}, {"assent.mark", "mark"}, {"assent_mark", "mark"},

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	pb "assent.example/assent.git/clients/go/assentv1"
+	"assent.example/assent.git/clients/go/internal/branch/sqltext"
 	"assent.example/assent.git/clients/go/internal/drivers"
 	"assent.example/assent.git/clients/go/internal/generated/dberrors"
 	"assent.example/assent.git/clients/go/internal/values"
@@ -123,19 +124,15 @@ func (b *Branch) planLocal() []string {
 	}
 	b.local.name = NewID()
 	xid := "'" + b.local.name + "'," + literal(b.Source.Resource) + "," + localFormatID
-	end := "XA END " + xid
-	if b.local.rollback = []string{end, "XA ROLLBACK " + xid}; b.session.mariaDB { // One round trip, like COMMIT.
-		b.local.commit = []string{"BEGIN NOT ATOMIC " + end + "; XA COMMIT " + xid + " ONE PHASE; END"}
-	} else {
-		b.local.commit = []string{end, "XA COMMIT " + xid + " ONE PHASE"}
-	}
+	b.local.commit = sqltext.LocalCommit(xid, b.local.name, b.session.mariaDB)
+	b.local.rollback = []string{"XA END " + xid, "XA ROLLBACK " + xid}
 	return b.withMode([]string{"XA START " + xid})
 }
 
-// literal quotes a text for every SQL mode of MariaDB and MySQL.
+// literal quotes a text for every SQL mode of MariaDB and MySQL, also inside a comment.
 func literal(text string) string {
 	for _, c := range text {
-		if c < ' ' || c > '~' || c == '\'' || c == '\\' {
+		if c < ' ' || c > '~' || c == '\'' || c == '\\' || c == '*' {
 			return fmt.Sprintf("X'%x'", text)
 		}
 	}
@@ -183,8 +180,10 @@ func (b *Branch) CommitLocal(ctx context.Context) (failure *Failure, rolledBack 
 	failure = b.failure(ctx, dberrors.Commit, "COMMIT failed on its connection", e)
 	err = b.abandonWork(ctx)
 	b.end(err)
-	// XA ROLLBACK succeeds only for a transaction that still exists.
-	return failure, rolledBack || e.Has(dberrors.CommitRejected, dberrors.Commit) || b.local.name != "" && err == nil
+	if b.local.name != "" { // Unless XA ROLLBACK has succeeded, it may be committed, or prepared for an agent to commit.
+		return failure, rolledBack || err == nil
+	}
+	return failure, rolledBack || e.Has(dberrors.CommitRejected, dberrors.Commit)
 }
 
 // checkStillReadOnly replaces PREPARE for a member that was not registered. PostgreSQL lets the application

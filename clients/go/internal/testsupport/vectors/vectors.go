@@ -11,15 +11,25 @@ import (
 	"testing"
 )
 
-// Read decodes a file of tests/clients/vectors. It skips the test if the module is outside its repository.
-func Read[T any](t *testing.T, name string) (all []T) {
+// Decode reads a file of tests/clients/vectors. It skips the test if the module is outside its repository.
+func Decode[T any](t *testing.T, name string) (content T) {
 	t.Helper()
 	data, err := os.ReadFile(filepath.Join(clientTests(t), "vectors", name))
 	if err == nil {
-		err = json.Unmarshal(data, &all)
+		err = json.Unmarshal(data, &content)
 	}
-	if err != nil || len(all) == 0 {
-		t.Fatalf("%s has no vectors: %v", name, err)
+	if err != nil {
+		t.Fatalf("%s: %v", name, err)
+	}
+	return content
+}
+
+// Read is Decode for a list, which must not be empty.
+func Read[T any](t *testing.T, name string) []T {
+	t.Helper()
+	all := Decode[[]T](t, name)
+	if len(all) == 0 {
+		t.Fatalf("%s has no vectors", name)
 	}
 	return all
 }

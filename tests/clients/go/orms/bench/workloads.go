@@ -7,6 +7,7 @@ import (
 	"log"
 	"math/rand/v2"
 
+	"assent.example/assent.git/clients/go/internal/branch/sqltext"
 	_ "github.com/go-sql-driver/mysql"
 	_ "github.com/jackc/pgx/v5/stdlib"
 	"gorm.io/driver/mysql"
@@ -94,14 +95,15 @@ func inXA(db *sql.DB, work func(context.Context, gorm.ConnPool, int) error) requ
 			return err
 		}
 		defer conn.Close()
-		xid := fmt.Sprintf("'%032x','bank_my',1", rand.Uint64())
+		name := fmt.Sprintf("%032x", rand.Uint64())
+		xid := "'" + name + "','bank_my',1"
 		if _, err := conn.ExecContext(ctx, "XA START "+xid); err != nil {
 			return err
 		}
 		if err := work(ctx, conn, id); err != nil {
 			return err
 		}
-		_, err = conn.ExecContext(context.Background(), "BEGIN NOT ATOMIC XA END "+xid+"; XA COMMIT "+xid+" ONE PHASE; END")
+		_, err = conn.ExecContext(context.Background(), sqltext.LocalCommit(xid, name, true)[0])
 		return err
 	}
 }
