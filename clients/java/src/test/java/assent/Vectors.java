@@ -13,9 +13,13 @@ public final class Vectors {
   private Vectors() {}
 
   public static <T> List<T> read(String name, Class<T[]> type) throws IOException {
-    return List.of(new GsonBuilder()
+    return List.of(decode(name, type));
+  }
+
+  public static <T> T decode(String name, Class<T> type) throws IOException {
+    return new GsonBuilder()
         .setFieldNamingPolicy(FieldNamingPolicy.LOWER_CASE_WITH_UNDERSCORES).create()
-        .fromJson(Files.readString(Path.of("../../tests/clients/vectors", name)), type));
+        .fromJson(Files.readString(Path.of("../../tests/clients/vectors", name)), type);
   }
 
   /** The error as a JDBC driver reports it. */

@@ -14,6 +14,33 @@ import java.util.HexFormat;
 
 /** A database's own transaction, until it ends or is promoted (docs/internals/promotion.md). */
 final class LocalTransaction {
+  // After a crash, MariaDB with a binary log can recover an acknowledged one-phase XA commit as
+  // prepared. There these templates insert a commit marker, and commit in two phases. MySQL
+  // ignores the comments.
+  static final String END =
+      "/*M! BEGIN NOT ATOMIC DECLARE EXIT HANDLER FOR 1044, 1046, 1104, 1142, 1143, 1146, 1205,"
+      + " 1290, 1665, 1792 XA END {xid}; "
+      + "BEGIN IF @@log_bin AND @@sql_log_bin AND CONCAT(@@read_only) IN ('0', 'OFF') THEN "
+      + "SET @assent_before = IFNULL(@assent_writes, 0), @assent_writes = (SELECT "
+      + "SUM(variable_value) FROM information_schema.session_status WHERE variable_name IN "
+      + "('HANDLER_WRITE', 'HANDLER_UPDATE', 'HANDLER_DELETE')); "
+      + "IF @assent_writes <> @assent_before THEN "
+      + "SET STATEMENT lock_wait_timeout = 0 FOR EXECUTE IMMEDIATE CONCAT('INSERT INTO "
+      + "assent_names (name, gid) VALUES (''{name}'', ''local ', @@server_id, ' ', "
+      + "CONNECTION_ID(), ' ', UNIX_TIMESTAMP(), ''')'); "
+      + "SET @assent_writes = @assent_writes + 1; END IF; END IF; "
+      + "*/ XA END {xid} /*M! ; END; END */";
+  static final String COMMIT =
+      "/*M! IF @@log_bin AND @@sql_log_bin THEN "
+      + "BEGIN DECLARE EXIT HANDLER FOR 1399 DO 0; "
+      + "BEGIN IF CONCAT(@@read_only) NOT IN ('0', 'OFF') THEN "
+      + "XA COMMIT {xid}; END IF; END; END; "
+      + "XA PREPARE {xid}; "
+      + "BEGIN DECLARE EXIT HANDLER FOR SQLEXCEPTION SIGNAL SQLSTATE '08007' SET MYSQL_ERRNO = "
+      + "1180, MESSAGE_TEXT = 'assent: the commit was interrupted, and its outcome is unknown'; "
+      + "BEGIN XA COMMIT {xid}; END; END; "
+      + "ELSE */ XA COMMIT {xid} ONE PHASE /*M! ; END IF */";
+
   private static final SecureRandom RANDOM = new SecureRandom();
   private static final int FORMAT_ID = 1095978572;
 
@@ -56,7 +83,7 @@ final class LocalTransaction {
   /**
    * Returns the error if the database has rolled back instead, and otherwise null.
    *
-   * @throws OutcomeUnknownException if it may have committed
+   * @throws OutcomeUnknownException if it may have committed, or may be prepared
    */
   AbortedException commit() {
     boolean sent = false;
@@ -64,11 +91,11 @@ final class LocalTransaction {
       sql.checkStillOpen();
       if (xid != null && sql.session.isMariadb(lease.driver())) { // One round trip.
         sent = true;
-        sql.run("BEGIN NOT ATOMIC XA END " + xid + "; XA COMMIT " + xid + " ONE PHASE; END");
+        sql.run(bind("BEGIN NOT ATOMIC " + END + "; " + COMMIT + "; END"));
       } else if (xid != null) {
-        sql.run("XA END " + xid);
+        sql.run(bind(END));
         sent = true;
-        sql.run("XA COMMIT " + xid + " ONE PHASE");
+        sql.run(bind(COMMIT));
       } else if (lease.driver().hasFailedTransaction()) { // COMMIT would report success.
         throw new SQLException("a statement on the driver's connection has failed", "25P02");
       } else {
@@ -77,10 +104,7 @@ final class LocalTransaction {
       }
       return null;
     } catch (SQLException | RuntimeException e) {
-      // XA ROLLBACK succeeds only if the transaction has not committed.
-      if (sent && !DatabaseErrors.has(Condition.COMMIT_REJECTED, Phase.COMMIT, e)
-          && !(xid != null && rollBack())) {
-        lease.discard();
+      if (sent && !endsRolledBack(e)) {
         throw new OutcomeUnknownException(resource() + ": the COMMIT of a local transaction failed "
             + "and may have had its effect: " + e.getMessage() + ". Check the data before you "
             + "repeat the work", "", e);
@@ -93,6 +117,16 @@ final class LocalTransaction {
     }
   }
 
+  private String bind(String template) {
+    return template.replace("{name}", name).replace("{xid}", xid);
+  }
+
+  /** Unless XA ROLLBACK succeeds, it may be committed, or prepared for an agent to commit. */
+  private boolean endsRolledBack(Exception commitError) {
+    return xid != null ? rollBack()
+        : DatabaseErrors.has(Condition.COMMIT_REJECTED, Phase.COMMIT, commitError);
+  }
+
   /** Returns whether the connection is clean. */
   boolean rollBack() {
     try {
@@ -102,6 +136,7 @@ final class LocalTransaction {
       } else {
         sql.attempt("XA END " + xid); // It fails in a deadlock victim.
         sql.run("XA ROLLBACK " + xid);
+        sql.checkStillOpen(); // A driver may have replayed the transaction in another session.
       }
       return true;
     } catch (SQLException | RuntimeException e) {

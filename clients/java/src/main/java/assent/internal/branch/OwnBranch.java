@@ -372,10 +372,13 @@ public final class OwnBranch {
   /** See {@link LocalTransaction#commit}. */
   public AbortedException commitUnpromoted() {
     state = State.ENDING;
+    boolean ended = false; // Otherwise its session may be prepared, and must not reach the pool.
     try {
-      return local.commit();
+      AbortedException failure = local.commit();
+      ended = true;
+      return failure;
     } finally {
-      giveBack(true);
+      giveBack(ended);
     }
   }
 
