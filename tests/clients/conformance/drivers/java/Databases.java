@@ -26,8 +26,9 @@ final class Databases {
     URI pg = URI.create(c.postgresql);
     open(client, "bank_pg", "jdbc:postgresql://" + pg.getHost() + ":" + pg.getPort() + pg.getPath(),
         pg.getUserInfo());
-    open(client, "bank_my", "jdbc:mariadb://" + c.mariadb.get("host") + ":" + c.mariadb.get("port")
-        + "/" + c.mariadb.get("database") + "?sslMode=disable", c.mariadb.get("user"));
+    open(client, "bank_my", "jdbc:" + c.mariadb.getOrDefault("connector", "mariadb") + "://"
+        + c.mariadb.get("host") + ":" + c.mariadb.get("port") + "/" + c.mariadb.get("database")
+        + "?sslMode=DISABLED", c.mariadb.get("user"));
   }
 
   private void open(AssentClient client, String resource, String url, String user) {
