@@ -203,11 +203,13 @@ class InterruptedLocalCommit(_LocalCommit):
     def test_killed_statement_is_an_abort_only_after_a_rollback(self) -> None:
         self.begin(retry=False)
         reply = self.kill_commit("QUERY")
-        if reply.get("error") == "aborted":
-            self.assertEqual((self.server.prepared(), self.stored(self.row)), (set(), False))
-            self.assert_commits_again()
-        else:
+        if self.server.prepared():
             self.assert_left_to_agent(reply)
+            return
+        self.assertIn(reply.get("error"), ("aborted", "unknown"), reply)
+        self.assertFalse(self.stored(self.row))
+        if reply["error"] == "aborted":
+            self.assert_commits_again()
 
     def test_killed_session_is_unknown(self) -> None:
         self.begin(retry=True)
