@@ -90,6 +90,8 @@ class Comparison:
         site.expect("every transaction has ended", lambda: not site.report("list")["transactions"])
         self._check_released("primary", site.database)
         self._check_released("ledger", site.ledger.database)
+        if site.kind == "postgresql":  # Tells the standby at once what the crash has aborted.
+            site.database.run("CHECKPOINT")
         site.wait_for_replica()
         self._check_released("replica", site.replica)
         self._check_data()
