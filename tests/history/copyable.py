@@ -367,7 +367,11 @@ class Mariadb11Database(MariadbDatabase):
         folder = os.environ["ASSENT_MARIADB11"]
         self.call("cp", "-r", f"{folder}/data", "data")
         return [f"{folder}/mariadbd", "--innodb-log-file-size=16M", "--log-slave-updates",
-                "--gtid-strict-mode"]
+                "--gtid-strict-mode", "--skip-ssl"]  # TLS would generate a key at every start.
+
+    def _replicate(self, primary: Database) -> None:
+        self.run("CHANGE MASTER TO MASTER_SSL = 0, MASTER_SSL_VERIFY_SERVER_CERT = 0")
+        super()._replicate(primary)
 
 
 class MysqlDatabase(MysqlFamilyDatabase, Mysql):
