@@ -63,7 +63,9 @@ func (t *attempt) commitLocal() error {
 		if failure == nil {
 			continue
 		}
-		t.unwrapped = failure.Err
+		if rolledBack || !own.InterruptedCommit(failure) {
+			t.unwrapped = failure.Err
+		}
 		t.endOwn(t.own, (*own.Branch).Abandon)
 		switch {
 		case i > 0:

@@ -186,9 +186,12 @@ class InterruptedLocalCommit(_LocalCommit):
         """A reset of the session would have lost the row."""
         self.assertEqual(reply.get("error"), "unknown", reply)
         self.assertFalse(reply.get("retryable"), reply)
-        # A session leaves the process list before it leaves InnoDB.
-        wait_until("the session has ended", lambda: f"thread id {self.session}," not in
-                   self.server.run("SHOW ENGINE INNODB STATUS")[0][2])
+        wait_until("the session has ended",
+                   lambda: not self.server.has_session(f"id = {self.session}"))
+        # It leaves InnoDB later. INNODB_TRX is refreshed only after 0.1 s without a reader.
+        wait_until("the transaction is detached", lambda: [(0, )] == self.server.run(
+            "DO SLEEP(0.11)", "SELECT trx_mysql_thread_id FROM information_schema.innodb_trx "
+            "WHERE trx_rows_modified > 0"))
         self.assertEqual(len(self.server.prepared()), 1)
         self.finish_prepared("COMMIT")
         self.assertTrue(self.stored(self.row))
@@ -200,15 +203,16 @@ class InterruptedLocalCommit(_LocalCommit):
         self.app.finish()
         self.assertTrue(self.stored(row))
 
-    def test_killed_statement_is_an_abort_only_after_a_rollback(self) -> None:
-        self.begin(retry=False)
+    def test_killed_statement_is_unknown_even_after_a_rollback(self) -> None:
+        """A crash could undo the rollback."""
+        self.begin(retry=True)
         reply = self.kill_commit("QUERY")
         if self.server.prepared():
             self.assert_left_to_agent(reply)
             return
-        self.assertIn(reply.get("error"), ("aborted", "unknown"), reply)
+        self.assertEqual(reply.get("error"), "unknown", reply)
         self.assertFalse(self.stored(self.row))
-        if reply["error"] == "aborted":
+        if self.variant == "pool":
             self.assert_commits_again()
 
     def test_killed_session_is_unknown(self) -> None:

@@ -181,9 +181,15 @@ func (b *Branch) CommitLocal(ctx context.Context) (failure *Failure, rolledBack 
 	err = b.abandonWork(ctx)
 	b.end(err)
 	if b.local.name != "" { // Unless XA ROLLBACK has succeeded, it may be committed, or prepared for an agent to commit.
-		return failure, rolledBack || err == nil
+		return failure, rolledBack || err == nil && !InterruptedCommit(failure)
 	}
 	return failure, rolledBack || e.Has(dberrors.CommitRejected, dberrors.Commit)
+}
+
+// InterruptedCommit reports whether this failure of a local commit may follow XA PREPARE, although it looks like a
+// refusal. The outcome is then unknown even after XA ROLLBACK, which a crash can undo.
+func InterruptedCommit(f *Failure) bool {
+	return drivers.Describe(f.Err).Has(dberrors.CommitInterrupted, dberrors.Commit)
 }
 
 // checkStillReadOnly replaces PREPARE for a member that was not registered. PostgreSQL lets the application

@@ -121,9 +121,13 @@ final class LocalTransaction {
     return template.replace("{name}", name).replace("{xid}", xid);
   }
 
-  /** Unless XA ROLLBACK succeeds, it may be committed, or prepared for an agent to commit. */
+  /**
+   * Unless XA ROLLBACK succeeds, it may be committed, or prepared for an agent to commit. After
+   * XA PREPARE, a crash can also undo the rollback.
+   */
   private boolean endsRolledBack(Exception commitError) {
-    return xid != null ? rollBack()
+    return xid != null
+        ? rollBack() && !DatabaseErrors.has(Condition.COMMIT_INTERRUPTED, Phase.COMMIT, commitError)
         : DatabaseErrors.has(Condition.COMMIT_REJECTED, Phase.COMMIT, commitError);
   }
 
