@@ -11,23 +11,27 @@ std::string AnchorSql(const Gid& gid, const std::string& database) {
                  ToString(gid), "', 256), 32), 'anchor')"});
 }
 
-void AnchorOnMariadb(const std::string& sql, BranchStatements* to) {
-  // The errors are a missing privilege or table, a second attempt, and a read-only server or
-  // transaction. With the inner BEGIN, the block also parses in sql_mode ORACLE.
-  const std::string block =
-      Concat({kCompoundStart,
-              "DECLARE EXIT HANDLER FOR 1044, 1142, 1143, 1146, 1062, 1290, 1792 DO 0; "
-              "BEGIN IF @@in_transaction THEN ",
-              sql, "; END IF; END; END"});
-  if (HasCompoundPrepare(*to)) {
-    to->prepare.front().insert(kCompoundStart.size(), block + "; ");  // Where the seal is.
-    return;
-  }
-  // As a literal, because the mariadb program splits its input at other semicolons.
-  if (block.find('\\') != std::string::npos) return;  // Its meaning would depend on sql_mode.
+// The block is a literal, so that the mariadb program does not split it, and replicas do not
+// receive the timeout. With the inner BEGIN, it also parses in sql_mode ORACLE.
+std::string OptionalAnchorSql(const std::string& sql) {
+  if (sql.find('\\') != std::string::npos) return "DO 0";  // Its meaning would depend on sql_mode.
   std::string quoted;
-  for (const char c : block) quoted.append(c == '\'' ? 2 : 1, c);
-  to->prepare.insert(to->prepare.begin(), Concat({"EXECUTE IMMEDIATE '", quoted, "'"}));
+  for (const char c : sql) quoted.append(c == '\'' ? 2 : 1, c);
+  // The errors are a missing privilege, a missing or locked table, a second attempt, a read-only
+  // server or transaction, and an isolation level that binlog_format does not allow.
+  return Concat(
+      {"SET STATEMENT lock_wait_timeout = 0 FOR EXECUTE IMMEDIATE '", kCompoundStart,
+       "DECLARE EXIT HANDLER FOR 1044, 1142, 1143, 1146, 1205, 1062, 1290, 1792, 1665 DO 0; ",
+       "BEGIN IF @@in_transaction THEN ", quoted, "; END IF; END; END'"});
+}
+
+// It has the place of the seal, where released clients accept it.
+void AnchorOnMariadb(const std::string& sql, BranchStatements* to) {
+  if (HasCompoundPrepare(*to)) {
+    to->prepare.front().insert(kCompoundStart.size(), OptionalAnchorSql(sql) + "; ");
+  } else {
+    to->prepare.insert(to->prepare.begin(), OptionalAnchorSql(sql));
+  }
 }
 
 }  // namespace assent::adapters

@@ -48,8 +48,10 @@ def finish_unidentified(primary: Server, xid: str) -> Optional[str]:
 def roll_back_on_replica(primary: Server, replica: Server, xid: str) -> None:
     """For a branch that is prepared only on the replica."""
     logged = last_logged(primary, xid)
-    assert logged not in ("COMMIT", "ROLLBACK"), f"the primary has logged XA {logged} {xid}"
-    replica.run("SET sql_log_bin = 0", f"XA ROLLBACK {xid}")
+    assert logged, f"the primary's log lacks {xid}; seed the replica again"
+    if logged != "PREPARE":  # The replica is blocked before the branch's end.
+        return
+    replica.run("SET sql_log_bin = 0", f"XA ROLLBACK {xid}", "FLUSH LOCAL ENGINE LOGS")
     if _status(replica)["Slave_SQL_Running"] == "No":
         replica.run("START REPLICA")
 

@@ -186,6 +186,22 @@ class Recovery(unittest.TestCase):
         remedies.finish_unidentified(self.primary, self.reported(remedies.UNIDENTIFIED, local))
         self.assert_settled(local.name, present=False)
 
+    def test_commit_that_a_backup_blocks_is_not_reported(self) -> None:
+        def scans() -> int:
+            return int(self.primary.run("SHOW GLOBAL STATUS LIKE 'Com_xa_recover'")[0][1])
+
+        self.site.agent.stop()
+        local = self.begin("restricted").prepare()
+        with ThreadPoolExecutor(1) as thread, closing(self.primary.connect()) as backup:
+            for stage in ("START", "BLOCK_COMMIT"):
+                backup.cursor().execute(f"BACKUP STAGE {stage}")
+            thread.submit(local.run, "XA COMMIT {xid}")
+            self.site.agent.start()
+            enough = scans() + 25
+            self.site.expect("the agent has scanned", lambda: scans() > enough)
+            self.assertNotIn(local.name, str(self.site.problems()))
+        self.assert_settled(local.name, present=True)
+
     def test_aborted_promoted_branch_without_its_row_is_not_committed(self) -> None:
         self.site.set_binlog_grants(True)
         local = self.begin()
@@ -266,7 +282,6 @@ class Recovery(unittest.TestCase):
         def samples() -> int:
             return int(self.replica.run("SHOW GLOBAL STATUS LIKE 'Com_xa_recover'")[0][1])
 
-        self.site.seed_replica()  # Forgets the lock timeouts of other tests.
         local = self.begin().prepare()
         self.site.wait_for_replica()
         self.replica.run("STOP REPLICA SQL_THREAD")

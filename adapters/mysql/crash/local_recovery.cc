@@ -37,6 +37,14 @@ std::string EndLocal(Connection& connection, const std::string& name, Logged log
   return !error || error->number == kErXaNota ? "" : verb + "failed: " + TextOf(*error);
 }
 
+// A backup can stop local commits between their two phases.
+bool AreCommitsBlocked(Connection& connection) {
+  const auto answer = connection.Query(
+      "SELECT 1 FROM information_schema.processlist WHERE state = 'Waiting for backup lock'");
+  const auto* rows = std::get_if<std::vector<Row>>(&answer);
+  return rows != nullptr && !rows->empty();
+}
+
 }  // namespace
 
 void LocalRecovery::RecoverMarked(Connection& connection, const std::string& name,
@@ -45,7 +53,7 @@ void LocalRecovery::RecoverMarked(Connection& connection, const std::string& nam
   const ServerFacts& facts = connection.facts();
   const bool inherited = marker.server_id != facts.server_id;
   const bool of_this_run = !inherited && marker.time > facts.server_started;
-  if (of_this_run && leftover->scans == 1) return;  // Most likely, its session is committing it.
+  if (of_this_run && leftover->scans <= 1) return;  // Most likely, its session is committing it.
   const auto answer = connection.Query(
       "SELECT UNIX_TIMESTAMP(), COUNT(*) FROM information_schema.processlist WHERE id = " +
       std::to_string(marker.connection_id));
@@ -80,10 +88,12 @@ void LocalRecovery::RecoverMarked(Connection& connection, const std::string& nam
 void LocalRecovery::Scan(Connection& connection, const Listing& listing, LoggedEndings& log) {
   const std::string& resource = connection.options().resource;
   std::map<std::string, Leftover> leftovers;
+  const bool blocked =
+      (!listing.markers.empty() || !listing.unidentified.empty()) && AreCommitsBlocked(connection);
   const auto count = [&](const std::string& name) -> Leftover& {
     MutexLock lock(mutex_);
     Leftover& leftover = leftovers[name] = leftovers_[name];
-    leftover.scans = std::min(leftover.scans + 1, kScansBeforeReport);
+    if (!blocked) leftover.scans = std::min(leftover.scans + 1, kScansBeforeReport);
     leftover.obstacle.clear();
     return leftover;
   };
@@ -92,16 +102,21 @@ void LocalRecovery::Scan(Connection& connection, const Listing& listing, LoggedE
   for (const auto& [name, marker] : listing.markers) {
     Leftover& leftover = count(name);
     RecoverMarked(connection, name, marker, log, &leftover);
+    if (leftover.obstacle.empty() &&
+        SystemClock().Now() > leftover.listed_since + kHeldBeforeReport) {
+      leftover.obstacle = "session " + std::to_string(marker.connection_id) + " has not ended it";
+    }
     if (leftover.scans < kScansBeforeReport || leftover.obstacle.empty()) continue;
     interrupted.push_back(LocalXaLiteral(name, resource) + " (" + leftover.obstacle + ")");
   }
   // Any of these may be a promoted branch, so only the log can prove its outcome.
   std::vector<std::string> unidentified;
   for (const std::string& name : listing.unidentified.names) {
-    const bool lasting = count(name).scans == kScansBeforeReport;
+    const int scans = count(name).scans;
+    if (scans <= 1) continue;
     const auto logged = log.Of(connection, name, resource);
     if (logged.ok() && IsEnding(*logged) && EndLocal(connection, name, *logged).empty()) continue;
-    if (lasting) unidentified.push_back(LocalXaLiteral(name, resource));
+    if (scans == kScansBeforeReport) unidentified.push_back(LocalXaLiteral(name, resource));
   }
 
   MutexLock lock(mutex_);

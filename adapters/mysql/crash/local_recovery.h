@@ -20,6 +20,7 @@ class LocalRecovery {
  public:
   // A transaction is also listed while its session commits it or rolls it back.
   static constexpr int kScansBeforeReport = 3;
+  static constexpr std::chrono::seconds kHeldBeforeReport{60};
   // An older commit of another server may be one that a crash removed there, and that its
   // application has since repeated.
   static constexpr std::chrono::seconds kInheritedAgeMax{300};
@@ -34,6 +35,7 @@ class LocalRecovery {
  private:
   struct Leftover {
     int scans = 0;
+    MonotonicTime listed_since = SystemClock().Now();
     std::optional<MonotonicTime> session_gone_since;
     std::string obstacle;  // Why the last scan could not finish it; empty if it only has to wait.
   };

@@ -25,8 +25,7 @@ class LogTailReader {
  public:
   explicit LogTailReader(Connection& connection) : connection_(connection) {}
 
-  // Returns nullopt after an error, or if the log begins with this run.
-  std::optional<LogTail> Read() {
+  LogTail Read() {
     std::vector<Row> files = RowsOf(connection_.Query(kShowLogs));
     for (bool first = false; !first && !files.empty(); files.pop_back()) {
       first = BeginsRun(files.back()[0].value_or(""));
@@ -37,7 +36,7 @@ class LogTailReader {
       files.pop_back();
     }
     for (const Place& start : starts) ReadToEnd(start);
-    if (failed_ || starts.empty()) return std::nullopt;
+    if (!failed_ && !cut_short_ && !starts.empty()) tail_.others = Logged::kNothing;
     return std::move(tail_);
   }
   bool failed() const { return failed_; }
@@ -51,8 +50,8 @@ class LogTailReader {
 
   std::vector<Row> RowsOf(std::variant<std::vector<Row>, SqlError> answer) {
     if (auto* rows = std::get_if<std::vector<Row>>(&answer)) return std::move(*rows);
-    // A crash can leave half an event at the end of the file.
-    failed_ = failed_ || std::get<SqlError>(answer).number != kErUnreadableEvent;
+    // The server can't read past an event that is torn, or larger than max_allowed_packet.
+    (std::get<SqlError>(answer).number == kErUnreadableEvent ? cut_short_ : failed_) = true;
     return {};
   }
 
@@ -109,15 +108,16 @@ class LogTailReader {
       const size_t start = std::min(info.find("X'"), info.size());
       return info.substr(start, info.rfind(',') - start);
     };
-    if (event[kType] == "XA_prepare") tail_[xid()] = Logged::kPrepare;
+    if (event[kType] == "XA_prepare") tail_.events[xid()] = Logged::kPrepare;
     if (event[kType] != "Query" && event[kType] != "Query_compressed") return;
-    if (info.starts_with("XA COMMIT ")) tail_[xid()] = Logged::kCommit;
-    if (info.starts_with("XA ROLLBACK ")) tail_[xid()] = Logged::kRollback;
+    if (info.starts_with("XA COMMIT ")) tail_.events[xid()] = Logged::kCommit;
+    if (info.starts_with("XA ROLLBACK ")) tail_.events[xid()] = Logged::kRollback;
   }
 
   Connection& connection_;
   LogTail tail_;
   bool failed_ = false;
+  bool cut_short_ = false;
 };
 
 void ResumeLogging(Connection& connection) {
@@ -130,10 +130,9 @@ Result<Logged> LoggedEndings::Of(Connection& connection, std::string_view gtrid,
                                  std::string_view bqual) {
   const ServerFacts& facts = connection.facts();
   if (facts.flavour != Flavour::kMariadb || !facts.log_bin) return Logged::kUnknown;
-  const auto find_in = [&](const std::optional<LogTail>& tail) {
-    if (!tail) return Logged::kUnknown;
-    const auto found = tail->find(Concat({"X'", Hex(gtrid), "',X'", Hex(bqual), "'"}));
-    return found == tail->end() ? Logged::kNothing : found->second;
+  const auto find_in = [&](const LogTail& tail) {
+    const auto found = tail.events.find(Concat({"X'", Hex(gtrid), "',X'", Hex(bqual), "'"}));
+    return found == tail.events.end() ? tail.others : found->second;
   };
   {
     MutexLock lock(mutex_);
@@ -141,7 +140,7 @@ Result<Logged> LoggedEndings::Of(Connection& connection, std::string_view gtrid,
     if (std::exchange(reading_, true)) return Unavailable("the binary log is being read");
   }
   LogTailReader reader(connection);
-  std::optional<LogTail> read = reader.Read();
+  LogTail read = reader.Read();
   MutexLock lock(mutex_);
   reading_ = false;
   if (connection.lost()) return Unavailable("the session was lost while it read the binary log");

@@ -16,7 +16,7 @@ namespace assent::adapters::mysql {
 
 // The last event of a branch among those that shortly precede the server's start.
 enum class Logged : uint8_t {
-  kUnknown,  // There is no such log, or it can't be read, which requires BINLOG MONITOR.
+  kUnknown,  // There is no such log, or not all of it can be read (BINLOG MONITOR).
   kNothing,
   kPrepare,
   kCommit,
@@ -26,7 +26,10 @@ inline bool IsEnding(Logged logged) {
   return logged == Logged::kCommit || logged == Logged::kRollback;
 }
 
-using LogTail = std::map<std::string, Logged>;  // By XID.
+struct LogTail {
+  std::map<std::string, Logged> events;  // By XID.
+  Logged others = Logged::kUnknown;
+};
 
 // Thread-safe.
 class LoggedEndings {
@@ -40,7 +43,7 @@ class LoggedEndings {
   bool reading_ GUARDED_BY(mutex_) = false;
   std::string instance_ GUARDED_BY(mutex_);  // As in ServerFacts.
   MonotonicTime expires_ GUARDED_BY(mutex_){};
-  std::optional<LogTail> tail_ GUARDED_BY(mutex_);
+  LogTail tail_ GUARDED_BY(mutex_);
 };
 
 // Runs the statement without logging it if this user may (BINLOG ADMIN), and otherwise as usual.

@@ -14,13 +14,10 @@ namespace {
 constexpr int kBlockedSamplesMin = 10;
 constexpr int kXidProbesMax = 100;  // For each sample.
 
-// Replication waits for a row lock, or has stopped after such a wait expired.
-constexpr char kWaitsForLock[] =
-    "SELECT IF(SUM(variable_name = 'SLAVES_RUNNING' AND variable_value > 0),"
-    " SUM(variable_name = 'INNODB_ROW_LOCK_CURRENT_WAITS' AND variable_value > 0),"
-    " SUM(variable_name = 'INNODB_ROW_LOCK_TIME_MAX'"
-    " AND variable_value > 900 * @@global.innodb_lock_wait_timeout))"
-    " FROM information_schema.global_status";
+constexpr char kLockWaitStatus[] =
+    "SELECT variable_name, variable_value FROM information_schema.global_status"
+    " WHERE variable_name = 'SLAVES_RUNNING' OR variable_name LIKE 'INNODB_ROW_LOCK%'"
+    " UNION ALL SELECT 'TIMEOUT', @@global.innodb_lock_wait_timeout";
 
 Result<std::string> SingleValue(Connection& connection, const std::string& sql) {
   const auto answer = connection.Query(sql);
@@ -67,9 +64,9 @@ std::optional<Finding> ReplicaCheck::Run() {
         .name = "prepared only on replica " + address_,
         .value = FirstOf(xids, kXidsNamedMax),
         .remedy =
-            "do not promote this replica yet. Skip any branch whose XA COMMIT or XA ROLLBACK is in "
-            "the primary's binary log. A crash of the primary has rolled back the others: on every "
-            "replica, run SET sql_log_bin = 0, XA ROLLBACK for each, and START REPLICA; see "
+            "do not promote this replica yet. If XA PREPARE is a branch's last event in the "
+            "primary's binary log, a crash has rolled it back there: on every replica, run SET "
+            "sql_log_bin = 0, XA ROLLBACK and START REPLICA. For the other cases, see "
             "docs/operations/mariadb-crashes.md, \"Branches that only replicas have\"",
         .urgent = true};
   }
@@ -95,11 +92,10 @@ Status ReplicaCheck::Sample() {
     if (listed_.contains(xid)) suspects_.try_emplace(xid);
   }
   listed_ = *std::move(listed);
-  if (suspects_.empty()) return Ok();
+  const auto blocked = IsBlocked(*applied);
+  if (!blocked.ok() || suspects_.empty()) return blocked.status();
 
   if (Status asked = AskPrimary(); !asked.ok()) return asked;
-  const auto blocked = IsBlocked(*applied);
-  if (!blocked.ok()) return blocked.status();
   for (auto& [xid, suspect] : suspects_) {
     if (suspect.ended_by && (*blocked || HasAll(Flavour::kMariadb, *applied, *suspect.ended_by))) {
       suspect.reported = true;
@@ -134,10 +130,24 @@ Status ReplicaCheck::AskPrimary() {
 
 // A replica that waits for the branch's locks never reaches the position that would be proof.
 Result<bool> ReplicaCheck::IsBlocked(const std::string& applied) {
-  const auto waits = SingleValue(*replica_.connection, kWaitsForLock);
-  if (!waits.ok()) return waits.status();
+  const auto answer = replica_.connection->Query(kLockWaitStatus);
+  if (const auto* error = std::get_if<SqlError>(&answer)) return Unavailable(TextOf(*error));
+  std::map<std::string, uint64_t> status;
+  for (const Row& row : std::get<std::vector<Row>>(answer)) {
+    status[row[0].value_or("")] = ToUnsigned(row[1].value_or(""));
+  }
+  const uint64_t waits_ms = status["INNODB_ROW_LOCK_TIME"];
+  if (waits_ms < earlier_waits_ms_) earlier_waits_ms_ = 0;  // The replica has restarted.
+  bool waits = status["INNODB_ROW_LOCK_CURRENT_WAITS"] > 0;
+  if (status["SLAVES_RUNNING"] == 0) {
+    // It may have stopped because a wait expired. The server's count can be slightly short.
+    waits = std::min(status["INNODB_ROW_LOCK_TIME_MAX"], waits_ms - earlier_waits_ms_) >
+            status["TIMEOUT"] * 900;
+  } else if (!waits && (suspects_.empty() || applied != blocked_at_)) {
+    earlier_waits_ms_ = waits_ms;
+  }
   if (std::exchange(blocked_at_, applied) != applied) blocked_samples_ = 0;
-  if (*waits != "0") blocked_samples_ = std::min(blocked_samples_ + 1, kBlockedSamplesMin);
+  if (waits) blocked_samples_ = std::min(blocked_samples_ + 1, kBlockedSamplesMin);
   return blocked_samples_ == kBlockedSamplesMin;
 }
 

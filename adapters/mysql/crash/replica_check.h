@@ -47,6 +47,7 @@ class ReplicaCheck {
   std::map<std::string, Suspect> suspects_;  // Those that the sample before it had too.
   std::string blocked_at_;
   int blocked_samples_ = 0;
+  uint64_t earlier_waits_ms_ = 0;  // Innodb_row_lock_time when replication last ran freely.
 };
 
 }  // namespace assent::adapters::mysql

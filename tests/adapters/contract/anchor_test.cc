@@ -57,6 +57,10 @@ TEST_P(Anchors, ApplicationsReaderCommitsUnlessItCannotInsertTheRow) {
   const std::string database = server().Options().database;
   const auto read_only = server().Connect();
   ASSERT_TRUE(read_only->Run("SET TRANSACTION READ ONLY"));
+  const auto dump = server().Connect();
+  ASSERT_TRUE(dump->Run("LOCK TABLES assent_names READ"));
+  const Prepared locked_out = PrepareOnOwnConnection(*server().Connect(), {.anchor = database});
+  ASSERT_TRUE(dump->Run("UNLOCK TABLES"));
   const Prepared plain = PrepareOnOwnConnection(*server().Connect(), {.anchor = database});
   const Prepared marked = PrepareOnOwnConnection(
       *server().Connect(), {.mark = SessionMark{"mark-1", ""}, .anchor = database});
@@ -66,6 +70,7 @@ TEST_P(Anchors, ApplicationsReaderCommitsUnlessItCannotInsertTheRow) {
   const Finish anchored = server().kind().name == "mariadb" ? Finish::kDone : Finish::kHazard;
   EXPECT_EQ(Commit(*Finisher(), plain).finish, anchored);
   EXPECT_EQ(Commit(*Finisher(), marked).finish, anchored);
+  EXPECT_EQ(Commit(*Finisher(), locked_out).finish, Finish::kHazard);
   EXPECT_EQ(Commit(*Finisher(), without_table).finish, Finish::kHazard);
   EXPECT_EQ(Commit(*Finisher(), without_writes).finish, Finish::kHazard);
 }
