@@ -3,7 +3,7 @@ import shutil
 import signal
 import subprocess
 import unittest
-from contextlib import ExitStack
+from contextlib import ExitStack, closing
 from typing import Any, Callable, List, Set
 
 from cluster import HANG_TIMEOUT
@@ -198,8 +198,11 @@ class ReplicaFromDump(Procedure):
         login = ["--no-defaults", "--user=privileged", "--socket"]
         bed.transfer_and_mark()
         self.pause_during_a_transaction()
-        dump = subprocess.check_output(["mariadb-dump", *login, primary.directory / "socket",
-                                        "--single-transaction", "--master-data", "--gtid", "bank"])
+        with closing(primary.connect()) as locks:
+            locks.cursor().execute("LOCK TABLES assent_names READ, entries READ, totals READ")
+            dump = subprocess.check_output([
+                "mariadb-dump", *login, primary.directory / "socket", "--single-transaction",
+                "--master-data", "--gtid", "bank"])
         bed.command("resume", "bank")
         self.commit_past_a_logged_mark()
 
