@@ -10,15 +10,16 @@ namespace {
 // MariaDB does not recover XA COMMIT ... ONE PHASE if it has a binary log, so the transaction is
 // then marked and prepared (docs/internals/promotion.md). MySQL ignores the comments.
 constexpr char kLocalEnd[] =
-    "/*M! BEGIN NOT ATOMIC DECLARE EXIT HANDLER FOR 1044, 1046, 1104, 1142, 1143, 1146, 1205, "
-    "1290, 1665, 1792 XA END {xid}; BEGIN IF @@log_bin AND @@sql_log_bin AND CONCAT(@@read_only) "
-    "IN ('0', 'OFF') THEN SET @assent_before = IFNULL(@assent_writes, 0), @assent_writes = "
-    "(SELECT SUM(variable_value) FROM information_schema.session_status WHERE variable_name IN "
+    "/*M! BEGIN NOT ATOMIC DECLARE EXIT HANDLER FOR 1044, 1046, 1104, 1142, 1143, 1146, 1290, "
+    "1665, 1792 XA END {xid}; BEGIN IF @@log_bin AND @@sql_log_bin AND CONCAT(@@read_only) IN "
+    "('0', 'OFF') THEN SET @assent_before = IFNULL(@assent_writes, 0), @assent_writes = (SELECT "
+    "SUM(variable_value) FROM information_schema.session_status WHERE variable_name IN "
     "('HANDLER_WRITE', 'HANDLER_UPDATE', 'HANDLER_DELETE')); IF @assent_writes <> @assent_before "
-    "THEN SET STATEMENT lock_wait_timeout = 0 FOR EXECUTE IMMEDIATE CONCAT('INSERT INTO "
-    "assent_names (name, gid) VALUES (''{name}'', ''local ', @@server_id, ' ', CONNECTION_ID(), '"
-    " ', UNIX_TIMESTAMP(), ''')'); SET @assent_writes = @assent_writes + 1; END IF; END IF; */ XA"
-    " END {xid} /*M! ; END; END */";
+    "THEN BEGIN DECLARE EXIT HANDLER FOR 1205 DO SLEEP(1); BEGIN SET STATEMENT lock_wait_timeout "
+    "= 0 FOR EXECUTE IMMEDIATE CONCAT('INSERT INTO assent_names (name, gid) VALUES (''{name}'', "
+    "''local ', @@server_id, ' ', CONNECTION_ID(), ' ', UNIX_TIMESTAMP(), ''')'); SET "
+    "@assent_writes = @assent_writes + 1; END; END; END IF; END IF; */ XA END {xid} /*M! ; END; "
+    "END */";
 constexpr char kLocalCommit[] =
     "/*M! IF @@log_bin AND @@sql_log_bin THEN BEGIN DECLARE EXIT HANDLER FOR 1399 DO 0; BEGIN IF "
     "CONCAT(@@read_only) NOT IN ('0', 'OFF') THEN XA COMMIT {xid}; END IF; END; END; XA PREPARE "

@@ -5,17 +5,18 @@ import "strings"
 // After a crash, MariaDB with a binary log can recover an acknowledged one-phase XA commit as prepared. There
 // these templates insert a commit marker, and commit in two phases. MySQL ignores the comments.
 const (
-	localEnd = "/*M! BEGIN NOT ATOMIC DECLARE EXIT HANDLER FOR 1044, 1046, 1104, 1142, 1143, 1146, 1205," +
-		" 1290, 1665, 1792 XA END {xid}; " +
+	localEnd = "/*M! BEGIN NOT ATOMIC DECLARE EXIT HANDLER FOR 1044, 1046, 1104, 1142, 1143, 1146, 1290," +
+		" 1665, 1792 XA END {xid}; " +
 		"BEGIN IF @@log_bin AND @@sql_log_bin AND CONCAT(@@read_only) IN ('0', 'OFF') THEN " +
 		"SET @assent_before = IFNULL(@assent_writes, 0), @assent_writes = (SELECT " +
 		"SUM(variable_value) FROM information_schema.session_status WHERE variable_name IN " +
 		"('HANDLER_WRITE', 'HANDLER_UPDATE', 'HANDLER_DELETE')); " +
 		"IF @assent_writes <> @assent_before THEN " +
-		"SET STATEMENT lock_wait_timeout = 0 FOR EXECUTE IMMEDIATE CONCAT('INSERT INTO " +
+		"BEGIN DECLARE EXIT HANDLER FOR 1205 DO SLEEP(1); " +
+		"BEGIN SET STATEMENT lock_wait_timeout = 0 FOR EXECUTE IMMEDIATE CONCAT('INSERT INTO " +
 		"assent_names (name, gid) VALUES (''{name}'', ''local ', @@server_id, ' ', " +
 		"CONNECTION_ID(), ' ', UNIX_TIMESTAMP(), ''')'); " +
-		"SET @assent_writes = @assent_writes + 1; END IF; END IF; " +
+		"SET @assent_writes = @assent_writes + 1; END; END; END IF; END IF; " +
 		"*/ XA END {xid} /*M! ; END; END */"
 	localCommit = "/*M! IF @@log_bin AND @@sql_log_bin THEN " +
 		"BEGIN DECLARE EXIT HANDLER FOR 1399 DO 0; " +

@@ -18,17 +18,18 @@ final class LocalTransaction {
   // prepared. There these templates insert a commit marker, and commit in two phases. MySQL
   // ignores the comments.
   static final String END =
-      "/*M! BEGIN NOT ATOMIC DECLARE EXIT HANDLER FOR 1044, 1046, 1104, 1142, 1143, 1146, 1205,"
-      + " 1290, 1665, 1792 XA END {xid}; "
+      "/*M! BEGIN NOT ATOMIC DECLARE EXIT HANDLER FOR 1044, 1046, 1104, 1142, 1143, 1146, 1290,"
+      + " 1665, 1792 XA END {xid}; "
       + "BEGIN IF @@log_bin AND @@sql_log_bin AND CONCAT(@@read_only) IN ('0', 'OFF') THEN "
       + "SET @assent_before = IFNULL(@assent_writes, 0), @assent_writes = (SELECT "
       + "SUM(variable_value) FROM information_schema.session_status WHERE variable_name IN "
       + "('HANDLER_WRITE', 'HANDLER_UPDATE', 'HANDLER_DELETE')); "
       + "IF @assent_writes <> @assent_before THEN "
-      + "SET STATEMENT lock_wait_timeout = 0 FOR EXECUTE IMMEDIATE CONCAT('INSERT INTO "
+      + "BEGIN DECLARE EXIT HANDLER FOR 1205 DO SLEEP(1); "
+      + "BEGIN SET STATEMENT lock_wait_timeout = 0 FOR EXECUTE IMMEDIATE CONCAT('INSERT INTO "
       + "assent_names (name, gid) VALUES (''{name}'', ''local ', @@server_id, ' ', "
       + "CONNECTION_ID(), ' ', UNIX_TIMESTAMP(), ''')'); "
-      + "SET @assent_writes = @assent_writes + 1; END IF; END IF; "
+      + "SET @assent_writes = @assent_writes + 1; END; END; END IF; END IF; "
       + "*/ XA END {xid} /*M! ; END; END */";
   static final String COMMIT =
       "/*M! IF @@log_bin AND @@sql_log_bin THEN "
@@ -86,6 +87,19 @@ final class LocalTransaction {
    * @throws OutcomeUnknownException if it may have committed, or may be prepared
    */
   AbortedException commit() {
+    boolean ended = false;
+    try {
+      AbortedException failure = tryCommit();
+      ended = true;
+      return failure;
+    } finally {
+      if (!ended) { // The session may be prepared, and must not reach the pool.
+        lease.discard();
+      }
+    }
+  }
+
+  private AbortedException tryCommit() {
     boolean sent = false;
     try {
       sql.checkStillOpen();

@@ -372,13 +372,10 @@ public final class OwnBranch {
   /** See {@link LocalTransaction#commit}. */
   public AbortedException commitUnpromoted() {
     state = State.ENDING;
-    boolean ended = false; // Otherwise its session may be prepared, and must not reach the pool.
     try {
-      AbortedException failure = local.commit();
-      ended = true;
-      return failure;
+      return local.commit();
     } finally {
-      giveBack(ended);
+      giveBack(true);
     }
   }
 
