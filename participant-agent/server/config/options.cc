@@ -61,7 +61,7 @@ void AddResourceOptions(ResourceOptions& row, OptionSet& set) {
           "this limit.")
       .Between(100, 600'000);
   set.Add("watched_replicas", &row.watched_replicas,
-          "MariaDB: further replicas, each HOST:PORT, which serve no reads. The agent checks these "
+          "Further replicas, each HOST:PORT, which serve no reads. The agent checks these "
           "and `replicas` for prepared branches that a crash of the primary has left there.");
   MarkKeysOmitted(&row);
 }

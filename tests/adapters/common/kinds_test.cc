@@ -187,7 +187,8 @@ TEST(KindsTest, AnUnknownOneIsRefusedWithThoseThatAreKnown) {
 TEST(KindsTest, NoProgramNamesADatabase) {
   std::string names;
   for (const std::string& name : KindNames()) names += (names.empty() ? "" : "|") + name;
-  const std::regex literal("\"[^\"]*(" + names + ")[^\"]*\"", std::regex::icase);
+  // MYSQL_ERRNO is a keyword of SIGNAL.
+  const std::regex literal("\"[^\"]*(" + names + ")(?!_ERRNO)[^\"]*\"", std::regex::icase);
   size_t files = 0;
   for (const char* part : {"base", "client", "coordinator", "ctl", "participant-agent", "txlog"}) {
     for (const auto& entry :
