@@ -197,8 +197,9 @@ class MysqlGuard final : public SessionGuard {
   // A connection that still holds its branch can't be reused, and a reset would lose the branch.
   void Release() override {
     const std::lock_guard lock(mutex_);
-    if (std::exchange(attached_, false) && !connection_.isClosed() && !Detached())
-      connection_.close();
+    if (!std::exchange(attached_, false) || connection_.isClosed() || Detached()) return;
+    if (!prepared_) EndSession();
+    connection_.close();
   }
 
   void Close() override {
@@ -207,6 +208,17 @@ class MysqlGuard final : public SessionGuard {
   }
 
  private:
+  // In Connector/C++ 1.1, close() keeps the session until the connection is destroyed. Agents end
+  // the session of a prepared branch, but not that of an interrupted local commit.
+  void EndSession() {
+    try {
+      const std::unique_ptr<sql::Statement> statement(connection_.createStatement());
+      statement->execute("KILL CONNECTION CONNECTION_ID()");
+    } catch (const sql::SQLException&) {
+      return;  // The server also reports success as an error.
+    }
+  }
+
   // In lower case, without quotes. Never empty. A savepoint statement that this does not recognize
   // undoes no failure.
   static std::vector<std::string> FirstWords(const std::string& text) {

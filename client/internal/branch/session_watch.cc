@@ -71,7 +71,7 @@ std::optional<WorkError> SessionWatch::Admit() {
 std::optional<WorkError> SessionWatch::Seal() {
   if (!admitted_ || std::exchange(sealed_, true)) return std::nullopt;
   std::optional<WorkError> error = CallGuard(session_.guard(), &SessionGuard::Seal);
-  if (error && error->cause == BranchCause::kNotPrimary) must_close_ = true;
+  if (error && error->cause == BranchCause::kNotPrimary) demoted_ = true;
   return error;
 }
 
@@ -80,7 +80,7 @@ void SessionWatch::Release() {
   if (std::exchange(admitted_, false) && session_.guard() != nullptr) {
     auto release = [this] {
       session_.guard()->Release();
-      if (must_close_) session_.guard()->Close();
+      if (demoted_) session_.guard()->Close();
     };
     (void)Caught(nullptr, release);  // A cleanup error must not replace the outcome.
   }
@@ -146,7 +146,7 @@ bool SessionWatch::Has(database_errors::Condition condition, database_errors::Ph
 
 void SessionWatch::NoteDemotion(const Status& status) {
   if (status.ok() || TransientCauseIn(status.message()) != BranchCause::kNotPrimary) return;
-  must_close_ = true;
+  demoted_ = true;
   CheckAllUntil() = std::chrono::steady_clock::now() + kPrimaryCheckInterval;
 }
 
@@ -197,8 +197,6 @@ void SessionWatch::LocalCommitEnded(const Status& status) {
   if (status.ok()) return FinishEnded(status);
   Inspect(status);
   SendAbandon();
-  // It may be prepared, and an agent can commit it only after the session has closed.
-  if (abandon_failed_) must_close_ = true;
 }
 
 bool SessionWatch::HadFailed(const Status& status) const {

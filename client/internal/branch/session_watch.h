@@ -50,12 +50,12 @@ class SessionWatch {
   void Check(const std::string& sql);
   void NoteDemotion(const Status& status);
   // The server is not the primary, so Release closes the connection.
-  bool demoted() const { return must_close_; }
+  bool demoted() const { return demoted_; }
 
   // The connection left the branch, so its statements may have been committed locally.
   bool escaped() const { return escaped_; }
   // Nothing has happened that forbids the reuse of the connection.
-  bool is_sound() const { return !escaped_ && !must_close_ && !abandon_failed_; }
+  bool is_sound() const { return !escaped_ && !demoted_ && !abandon_failed_; }
 
  private:
   const v1::BranchSteps& steps() const { return statements_.steps(); }
@@ -74,7 +74,7 @@ class SessionWatch {
   bool check_committed_ = true;  // False once our own PREPARE may have made the settings permanent.
   bool escaped_ = false;
   bool checks_at_begin_ = false;
-  bool must_close_ = false;
+  bool demoted_ = false;
   bool abandon_failed_ = false;
 };
 
