@@ -11,6 +11,8 @@ std::string AnchorSql(const Gid& gid, const std::string& database) {
                  ToString(gid), "', 256), 32), 'anchor')"});
 }
 
+namespace {
+
 // The block is a literal, so that the mariadb program does not split it, and replicas do not
 // receive the timeout. With the inner BEGIN, it also parses in sql_mode ORACLE.
 std::string OptionalAnchorSql(const std::string& sql) {
@@ -24,6 +26,8 @@ std::string OptionalAnchorSql(const std::string& sql) {
        "DECLARE EXIT HANDLER FOR 1044, 1142, 1143, 1146, 1205, 1062, 1290, 1792, 1665 DO 0; ",
        "BEGIN IF @@in_transaction THEN ", quoted, "; END IF; END; END'"});
 }
+
+}  // namespace
 
 // It has the place of the seal, where released clients accept it.
 void AnchorOnMariadb(const std::string& sql, BranchStatements* to) {

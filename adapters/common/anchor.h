@@ -12,10 +12,7 @@ namespace assent::adapters {
 // Inserts the anchor. Run it inside the branch.
 std::string AnchorSql(const Gid& gid, const std::string& database);
 
-// For MariaDB: a form of that statement which does nothing if the row can't be inserted at once.
-std::string OptionalAnchorSql(const std::string& sql);
-
-// The value of Kind::add_anchor.
+// The value of Kind::add_anchor. A session that can't insert the row at once prepares without it.
 void AnchorOnMariadb(const std::string& sql, BranchStatements* to);
 
 }  // namespace assent::adapters

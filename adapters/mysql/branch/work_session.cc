@@ -523,8 +523,7 @@ std::optional<WorkError> MysqlWorkSession::EndAndPrepare() {
   } else {
     // The table is optional. After an error that ends the branch, XA END fails too.
     if (!has_written_ && !options_.witness && !ordered_) {
-      const std::string sql = AnchorSql(gid_, options_.database);
-      (void)connection_->Run(facts().flavour == Flavour::kMariadb ? OptionalAnchorSql(sql) : sql);
+      (void)connection_->Run(AnchorSql(gid_, options_.database));
     }
     connection_->tracked().gtid.clear();
     error = RunWhileWritable(*connection_, StepsToPrepare());

@@ -54,6 +54,7 @@ TEST_P(MariadbOnly, HandSqlShowsTheBranchAsItIsWritten) {
 
 TEST_P(MariadbOnly, BranchThatWroteNothingIsDoneWhenTheServerRolledItBack) {
   // It could have written, and voted yes. After its session ended MariaDB answers 1402, once.
+  ByHand("DROP TABLE IF EXISTS assent_names");  // Otherwise it would write an anchor.
   auto session = OpenWork(resource());
   Prepared branch{.gid = FreshGid()};
   MustStart(*session, branch.gid);
