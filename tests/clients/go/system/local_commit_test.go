@@ -77,11 +77,10 @@ func TestScopeInterruptedXACommit(t *testing.T) {
 		err := client.Run(ctx, func(tx *assent.Tx) error {
 			return errorOf(db.ExecContext(tx.Context(), k.insert("a")))
 		}, assent.LocalFirst(true))
+		unknown(t, err) // It may have been prepared, and a crash can undo the rollback.
 		if executed {
-			unknown(t, err)
 			k.holds("", "a")
 		} else {
-			aborted(t, err)
 			k.holds("", "")
 		}
 	}
