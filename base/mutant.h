@@ -197,7 +197,13 @@ namespace assent {
   X(kRelayDiscardsRejected, "relay_discards_rejected")                                             \
   X(kRelaySendsWholeLane, "relay_sends_whole_lane")                                                \
   X(kRelayNeverBlocks, "relay_never_blocks")                                                       \
+  X(kRelayReadsUnflushed, "relay_reads_unflushed")                                                 \
   X(kSealEndsAtDecision, "seal_ends_at_decision")                                                  \
+  /* Crashes of MariaDB: docs/internals/promotion.md. */                                           \
+  X(kUnmarkedIsLocal, "unmarked_is_local")                                                         \
+  X(kLoggedEndIgnored, "logged_end_ignored")                                                       \
+  X(kLaterRunIgnored, "later_run_ignored")                                                         \
+  X(kReaderUnanchored, "reader_unanchored")                                                        \
   /* docs/internals/history.md */                                                                  \
   X(kMarkOnAnyServer, "mark_on_any_server")                                                        \
   X(kHistoryIgnoresRival, "history_ignores_rival")                                                 \

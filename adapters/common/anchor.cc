@@ -3,10 +3,12 @@
 #include "adapters/common/own_vote_sql.h"
 #include "adapters/common/promotion.h"
 #include "base/concat.h"
+#include "base/mutant.h"
 
 namespace assent::adapters {
 
 std::string AnchorSql(const Gid& gid, const std::string& database) {
+  if (MutantOn(Mutant::kReaderUnanchored)) return "DO 0";
   return Concat({"INSERT INTO ", NamesTable(database), " (name, gid) VALUES (LEFT(SHA2('",
                  ToString(gid), "', 256), 32), 'anchor')"});
 }

@@ -5,6 +5,7 @@
 #include <map>
 
 #include "base/concat.h"
+#include "base/mutant.h"
 #include "base/random.h"
 #include "base/utf8_prefix.h"
 #include "outbox/store/message_queries.h"
@@ -227,7 +228,7 @@ class SqlStore final : public Store {
   // A session ends with its server, so success also shows that no crash followed the reads.
   Status MakeReadsDurable(const std::string& destination) {
     constexpr std::string_view kWhat = "waiting until messages are durable";
-    if (dialect_.shows_early.empty()) return Ok();
+    if (dialect_.shows_early.empty() || MutantOn(Mutant::kRelayReadsUnflushed)) return Ok();
     if (!shows_early_) {
       const auto early = runner_.Query(kWhat, dialect_.shows_early);
       if (!early.ok()) return early.status();

@@ -1,5 +1,6 @@
 // Prepared branches without changes, at a restart of the server (adapters/common/anchor.h).
 #include "adapters/common/branch_statements.h"
+#include "base/mutant.h"
 #include "tests/adapters/contract/contract_fixture.h"
 
 namespace assent::adapters::contract {
@@ -21,6 +22,13 @@ class Anchors : public Contract {
     ASSERT_TRUE(server().Start().ok());
   }
 
+  Prepared PrepareOnAgent(const char* sql) {
+    auto session = Work();
+    const Gid gid = Start(*session);
+    Execute(*session, sql);
+    return {gid, session->Prepare().evidence, nullptr};
+  }
+
   Prepared PrepareOnOwnConnection(AppSession& session, BranchTerms terms) {
     const AppHeldBranch branch{.gid = NewGid(), .connection_id = session.id()};
     if (terms.mark) terms.mark->connection_id = branch.connection_id;
@@ -39,18 +47,19 @@ TEST_P(Anchors, AgentsReaderCommitsAndAVanishedWriterIsStillAHazard) {
   const Prepared writer = PrepareAndClose();
   ASSERT_TRUE(server().WaitUntilDetached());
   Sql(server().kind().statements(writer.gid).rollback);
-  std::vector<Prepared> readers;
-  for (const char* sql : {"SELECT n FROM {t}", "UPDATE {t} SET n = 1 WHERE id = 99"}) {
-    auto session = Work();
-    const Gid gid = Start(*session);
-    Execute(*session, sql);
-    readers.push_back({gid, session->Prepare().evidence, nullptr});
-  }
+  const Prepared reader = PrepareOnAgent("SELECT n FROM {t}");
+  const Prepared without_match = PrepareOnAgent("UPDATE {t} SET n = 1 WHERE id = 99");
   Restart();
-  for (const Prepared& reader : readers) {
-    EXPECT_EQ(Commit(*Finisher(), reader).finish, Finish::kDone);
-  }
+  EXPECT_EQ(Commit(*Finisher(), reader).finish, Finish::kDone);
+  EXPECT_EQ(Commit(*Finisher(), without_match).finish, Finish::kDone);
   EXPECT_EQ(Commit(*Finisher(), writer).finish, Finish::kHazard);
+}
+
+TEST_P(Anchors, DetectsTheSeededReaderWithoutAnAnchor) {
+  const ScopedMutant mutant(Mutant::kReaderUnanchored);
+  const Prepared reader = PrepareOnAgent("SELECT n FROM {t}");
+  Restart();
+  EXPECT_EQ(Commit(*Finisher(), reader).finish, Finish::kHazard);
 }
 
 TEST_P(Anchors, ApplicationsReaderCommitsUnlessItCannotInsertTheRow) {
