@@ -1,6 +1,7 @@
 assent_test(NAME mysql_unit_test LABEL unit ONE_THREAD
   LIBS assent::mysql
-  SOURCES mysql/unit/mysql_arithmetic_test.cc mysql/unit/mysql_errors_test.cc
+  SOURCES mysql/unit/mariadb_applier_watch_test.cc
+          mysql/unit/mysql_arithmetic_test.cc mysql/unit/mysql_errors_test.cc
           mysql/unit/mysql_evidence_test.cc mysql/unit/mysql_facts_test.cc
           mysql/unit/mysql_gtid_test.cc mysql/unit/mysql_replica_gtid_test.cc
           mysql/unit/mysql_screening_test.cc mysql/unit/mysql_typed_sql_test.cc)

@@ -114,8 +114,8 @@ class Comparison:
                     remedies.finish_unidentified(primary, xid)
                 for xid in newly_reported(remedies.ONLY_ON_REPLICA, message):
                     remedies.roll_back_on_replica(primary, replica, xid)
-            if skipped := remedies.skip_repeated_finish(replica):
-                done[_REPEATED].add(skipped)
+                if remedies.STOPPED in message and (end := remedies.skip_repeated_finish(replica)):
+                    done[_REPEATED].add(end)
             if primary.prepared():
                 return False
             position = primary.value("SELECT @@gtid_binlog_pos")

@@ -7,6 +7,7 @@ from servers import MysqlFamily, Server
 
 UNIDENTIFIED = "unidentified branch"
 ONLY_ON_REPLICA = "prepared only on replica"
+STOPPED = "replication stopped on"
 _XAER_NOTA = 1397
 _XID = re.compile(r"(X?'[^'\s]+'), ?(X?'[^'\s]*'), ?(\d+)")
 

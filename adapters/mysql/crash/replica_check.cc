@@ -14,10 +14,23 @@ namespace {
 constexpr int kBlockedSamplesMin = 10;
 constexpr int kXidProbesMax = 100;  // For each sample.
 
-constexpr char kLockWaitStatus[] =
+constexpr char kReplicaStatus[] =
     "SELECT variable_name, variable_value FROM information_schema.global_status"
     " WHERE variable_name = 'SLAVES_RUNNING' OR variable_name LIKE 'INNODB_ROW_LOCK%'"
-    " UNION ALL SELECT 'TIMEOUT', @@global.innodb_lock_wait_timeout";
+    " OR variable_name LIKE 'COM_ST%SLAVE%'"
+    " UNION ALL SELECT 'TIMEOUT', @@global.innodb_lock_wait_timeout"
+    " UNION ALL SELECT 'RECEIVERS', COUNT(*) FROM information_schema.processlist"
+    " WHERE command = 'Slave_IO'";
+
+Result<std::map<std::string, uint64_t>> ReadReplicaStatus(Connection& replica) {
+  const auto answer = replica.Query(kReplicaStatus);
+  if (const auto* error = std::get_if<SqlError>(&answer)) return Unavailable(TextOf(*error));
+  std::map<std::string, uint64_t> status;
+  for (const Row& row : std::get<std::vector<Row>>(answer)) {
+    status[row[0].value_or("")] = ToUnsigned(row[1].value_or(""));
+  }
+  return status;
+}
 
 Result<std::string> SingleValue(Connection& connection, const std::string& sql) {
   const auto answer = connection.Query(sql);
@@ -59,6 +72,18 @@ std::optional<Finding> ReplicaCheck::Run() {
   for (const auto& [xid, suspect] : suspects_) {
     if (suspect.reported) xids.push_back(xid);
   }
+  // If a branch's locks have stopped the replica, that branch is the more exact finding.
+  if (sampled.ok() && applier_.HasFailed() &&
+      (xids.empty() || blocked_samples_ < kBlockedSamplesMin)) {
+    return Finding{
+        .name = "replication stopped on " + address_,
+        .value = "its SQL thread has ended, and no STOP REPLICA was seen",
+        .remedy =
+            "do not promote this replica yet. SHOW REPLICA STATUS gives the error, and names the "
+            "branch of an XA statement; see docs/operations/mariadb-crashes.md, \"Stopped "
+            "replicas\"",
+        .urgent = true};
+  }
   if (!xids.empty()) {
     return Finding{
         .name = "prepared only on replica " + address_,
@@ -92,12 +117,20 @@ Status ReplicaCheck::Sample() {
     if (listed_.contains(xid)) suspects_.try_emplace(xid);
   }
   listed_ = *std::move(listed);
-  const auto blocked = IsBlocked(*applied);
-  if (!blocked.ok() || suspects_.empty()) return blocked.status();
+  auto read = ReadReplicaStatus(replica);
+  if (!read.ok()) return read.status();
+  auto& status = *read;
+  applier_.Observe({.instance = replica.facts().instance,
+                    .applying = status["SLAVES_RUNNING"] > 0,
+                    .receiving = status["RECEIVERS"] > 0,
+                    .starts = status["COM_START_SLAVE"] + status["COM_START_ALL_SLAVES"],
+                    .stops = status["COM_STOP_SLAVE"] + status["COM_STOP_ALL_SLAVES"]});
+  const bool blocked = IsBlocked(*applied, std::move(status));
+  if (suspects_.empty()) return Ok();
 
   if (Status asked = AskPrimary(); !asked.ok()) return asked;
   for (auto& [xid, suspect] : suspects_) {
-    if (suspect.ended_by && (*blocked || HasAll(Flavour::kMariadb, *applied, *suspect.ended_by))) {
+    if (suspect.ended_by && (blocked || HasAll(Flavour::kMariadb, *applied, *suspect.ended_by))) {
       suspect.reported = true;
     }
   }
@@ -129,13 +162,7 @@ Status ReplicaCheck::AskPrimary() {
 }
 
 // A replica that waits for the branch's locks never reaches the position that would be proof.
-Result<bool> ReplicaCheck::IsBlocked(const std::string& applied) {
-  const auto answer = replica_.connection->Query(kLockWaitStatus);
-  if (const auto* error = std::get_if<SqlError>(&answer)) return Unavailable(TextOf(*error));
-  std::map<std::string, uint64_t> status;
-  for (const Row& row : std::get<std::vector<Row>>(answer)) {
-    status[row[0].value_or("")] = ToUnsigned(row[1].value_or(""));
-  }
+bool ReplicaCheck::IsBlocked(const std::string& applied, std::map<std::string, uint64_t> status) {
   const uint64_t waits_ms = status["INNODB_ROW_LOCK_TIME"];
   if (waits_ms < earlier_waits_ms_) earlier_waits_ms_ = 0;  // The replica has restarted.
   bool waits = status["INNODB_ROW_LOCK_CURRENT_WAITS"] > 0;

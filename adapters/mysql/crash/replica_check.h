@@ -11,10 +11,12 @@
 #include <utility>
 
 #include "adapters/mysql/connection/connection.h"
+#include "adapters/mysql/crash/applier_watch.h"
 
 namespace assent::adapters::mysql {
 
-// Finds such branches on one replica. It needs no privilege. Not thread-safe.
+// Finds such branches on one replica, and reports an error that has stopped it, such as a repeated
+// XA COMMIT (logged_endings.h). It needs no privilege. Not thread-safe.
 class ReplicaCheck {
  public:
   ReplicaCheck(const ConnectOptions& primary, const ReplicaAddress& replica);
@@ -38,13 +40,14 @@ class ReplicaCheck {
 
   Status Sample();
   Status AskPrimary();
-  Result<bool> IsBlocked(const std::string& applied);
+  bool IsBlocked(const std::string& applied, std::map<std::string, uint64_t> status);
 
   const std::string address_;
   Server primary_;
   Server replica_;
   std::set<std::string> listed_;             // The XIDs of the last sample.
   std::map<std::string, Suspect> suspects_;  // Those that the sample before it had too.
+  ApplierWatch applier_;
   std::string blocked_at_;
   int blocked_samples_ = 0;
   uint64_t earlier_waits_ms_ = 0;  // Innodb_row_lock_time when replication last ran freely.

@@ -43,7 +43,7 @@ class Prober {
            "COMMIT, rebuild it, and do not promote it: a replica that was seeded from a dump while "
            "the branch was prepared lacks that commit. Skip the event only if the replica's own "
            "binary log already has an XA COMMIT with the same XID, as after a crash of the primary "
-           "(MDEV-21469); see docs/guides/databases.md, \"The binary log\"");
+           "(MDEV-21469); see docs/operations/mariadb-crashes.md, \"Stopped replicas\"");
     }
     if (facts_.flavour == Flavour::kMariadb && On("rpl_semi_sync_master_enabled") &&
         Value("rpl_semi_sync_master_wait_point") != "AFTER_SYNC") {

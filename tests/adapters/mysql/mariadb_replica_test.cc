@@ -120,7 +120,7 @@ TEST_F(MariadbReplica, BranchesAreEndedOnThePrimaryAndReplicationGoesOn) {
       << ErrorOf(*replica_);
   ASSERT_TRUE(MaySkip());
   const std::string remedy = test_support::DocBlockUnder(
-      test_support::DocBlocks("docs/guides/databases.md"), "The binary log", "sql");
+      test_support::DocBlocks("docs/operations/mariadb-crashes.md"), "Stopped replicas", "sql");
   for (size_t begin = 0, end; (end = remedy.find(";\n", begin)) != std::string::npos;
        begin = end + 2) {
     Run(*replica_, remedy.substr(begin, end - begin));
