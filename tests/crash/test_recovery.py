@@ -1,112 +1,27 @@
 """Each state in which a crash of MariaDB can leave a transaction, with a real replica.
 The remedies are those of docs/operations/mariadb-crashes.md."""
-import json
 import os
 import time
-import unittest
-import uuid
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing
-from typing import Callable
 
-import pymysql
 import remedies
 from crash_site import Site
+from interruptions import ENDED, Interruptions, Local, seeded_bug
 from testbed import insert, unique
-from wire import ROOT
 
-TEMPLATES = json.loads((ROOT / "tests/clients/vectors/local_commit.json").read_text())
-
-
-class Local:
-    """A local transaction with one entry, which the test takes through a client's statements."""
-
-    def __init__(self, site: Site, user: str, *setup: str) -> None:
-        self.name = uuid.uuid4().hex
-        self.xid = f"'{self.name}','bank',1095978572"
-        self.connection = site.connect(user)
-        self.run(*setup, "XA START {xid}", insert(self.name))
-
-    def run(self, *statements: str) -> None:
-        for sql in statements:
-            self.connection.cursor().execute(sql.format(xid=self.xid, name=self.name))
-
-    def prepare(self) -> "Local":
-        self.run(TEMPLATES["end"], "XA PREPARE {xid}")
-        return self
-
-    def close(self) -> None:
-        if self.connection.open:
-            self.connection.close()
+HELD_BEFORE_REPORT = 60  # Seconds, as in adapters/mysql/crash/local_recovery.h.
 
 
-class Recovery(unittest.TestCase):
-    kind = "mariadb"
-    site: Site
-
+class Recovery(Interruptions):
     @classmethod
     def setUpClass(cls) -> None:
         cls.site = cls.enterClassContext(
             Site(cls.kind, replica_key="watched_replicas", apply_wait_ms=200))
 
     def setUp(self) -> None:
-        self.primary, self.replica = self.site.database, self.site.replica
+        super().setUp()
         self.site.set_binlog_grants(False)
-
-    def begin(self, user: str = "shop", *setup: str) -> Local:
-        return self.enterContext(closing(Local(self.site, user, *setup)))
-
-    def crash(self) -> None:
-        self.site.crash()
-        self.site.restart()
-
-    def crash_after_logging(self, statement: Callable[[], object],
-                            while_down: Callable[[], object] = lambda: None) -> None:
-        """The statement waits for the replica after its log write, before InnoDB executes it."""
-        site = self.site
-        site.agent.stop()
-        site.expect("the agent's statements have ended", lambda: not self.primary.run(
-            "SELECT 1 FROM information_schema.processlist WHERE user = 'assent'"))
-        site.wait_for_replica()
-        self.replica.run("STOP REPLICA IO_THREAD")
-        with ThreadPoolExecutor(1) as thread:
-            running = thread.submit(statement)
-            site.expect("the statement is logged", lambda: self.primary.run(
-                "SHOW STATUS LIKE 'Rpl_semi_sync_master_wait_sessions'")[0][1] == "1")
-            site.crash()
-            self.assertIsInstance(running.exception(), pymysql.OperationalError)
-        while_down()
-        self.replica.run("START REPLICA IO_THREAD")
-        site.restart()
-        site.agent.start()
-
-    def wait_until_finished(self) -> None:
-        self.site.expect("nothing is prepared", lambda: not self.primary.prepared())
-
-    def wait_for_scans(self, count: int) -> None:
-        """Each recovery scan deletes the committed names."""
-        for _ in range(count):
-            self.primary.run("INSERT INTO assent_names VALUES ('scan', '')")
-            self.site.expect("the agent has scanned", lambda: not self.primary.run(
-                "SELECT 1 FROM assent_names WHERE name = 'scan'"))
-
-    def assert_settled(self, entry: str, *, present: bool) -> None:
-        self.wait_until_finished()
-        self.site.wait_for_replica()
-        self.assertEqual(self.replica.prepared(), set())
-        self.assertEqual(entry in self.primary.entries(), present)
-        self.assertEqual(self.site.replica_differences(), [])
-        self.site.wait_until_healthy()
-
-    def reported(self, finding: str, local: Local) -> str:
-        """Returns the XID from the finding."""
-        message = self.site.wait_for_problem(local.xid)
-        self.assertIn(finding, message)
-        xid, = remedies.xids_in(message)
-        return xid
-
-    def doctor(self) -> str:
-        return " ".join(self.site.command("doctor").split())
 
     # Marked commits
 
@@ -126,12 +41,40 @@ class Recovery(unittest.TestCase):
         kept.run("XA ROLLBACK {xid}")
         self.assert_settled(kept.name, present=False)
 
+    def test_slow_session_is_reported_and_its_commit_completed_after_kill(self) -> None:
+        local = self.begin().prepare()
+        began = time.monotonic()
+        while time.monotonic() < began + HELD_BEFORE_REPORT:
+            self.wait_for_scans(1)
+        session = local.connection.thread_id()
+        self.reported(f"session {session} has not ended it", local)
+        self.primary.run(f"KILL {session}")
+        self.assert_settled(local.name, present=True)
+
+    def test_only_the_last_marker_of_a_recent_run_is_kept(self) -> None:
+        now = int(time.time())
+        runs = {"a": (901, now - 5), "b": (901, now - 5), "c": (901, now - 9), "d": (902, now - 9),
+                "e": (903, now - 3600)}
+        self.addCleanup(self.primary.run, "DELETE FROM assent_names")
+        self.primary.run("INSERT INTO assent_names VALUES " + ", ".join(
+            f"('{name}', 'local {server} 1 {now} {run}')" for name, (server, run) in runs.items()))
+        self.wait_for_scans(2)
+        self.assertEqual(self.primary.run(
+            "SELECT name FROM assent_names WHERE LENGTH(name) = 1 ORDER BY name"), [("b",), ("d",)])
+
     def test_logged_end_is_not_logged_again(self) -> None:
         self.site.set_binlog_grants(True)
         for user, verb in (("shop", "COMMIT"), ("shop", "ROLLBACK"), ("restricted", "COMMIT")):
             local = self.begin(user).prepare()
             self.crash_after_logging(lambda: local.run(f"XA {verb} {{xid}}"))
             self.assert_settled(local.name, present=verb == "COMMIT")
+
+    def test_seeded_second_end_stops_the_replica(self) -> None:
+        with seeded_bug(self.site.agent, "logged_end_ignored"):
+            self.assertRaisesRegex(AssertionError, "XAER_NOTA",
+                                   self.test_logged_end_is_not_logged_again)
+        self.assertTrue(remedies.skip_repeated_finish(self.replica))
+        self.site.wait_for_replica()
 
     def test_logged_end_is_found_in_a_long_torn_log_after_a_second_crash(self) -> None:
         def tear_log_and_crash_again() -> None:
@@ -155,14 +98,19 @@ class Recovery(unittest.TestCase):
         self.assertIn("GRANT BINLOG MONITOR, BINLOG ADMIN", self.doctor())
         local = self.begin().prepare()
         self.crash_after_logging(lambda: local.run("XA COMMIT {xid}"))
-        self.site.expect("the replica stops", lambda: remedies.skip_repeated_finish(self.replica))
+        self.site.wait_for_problem(f"{remedies.STOPPED} {self.site.replica_address}")
+        self.site.agent.stop()
+        self.site.expect("the finding is gone", lambda: not self.site.problems())
+        self.site.agent.start()  # This run has not seen the replica stop.
+        self.site.wait_for_problem(remedies.STOPPED)
+        self.assertEqual([remedies.skip_repeated_finish(self.replica)], remedies.xids_in(local.xid))
         self.assert_settled(local.name, present=True)
 
     def test_commit_that_the_log_lacks_is_reported(self) -> None:
         self.site.set_binlog_grants(True)
         local = self.begin("privileged", "SET sql_log_bin = 0")
         local.run("INSERT INTO assent_names VALUES ('{name}', CONCAT_WS(' ', 'local', @@server_id, "
-                  "CONNECTION_ID(), UNIX_TIMESTAMP()))")
+                  "CONNECTION_ID(), UNIX_TIMESTAMP(), UUID_SHORT() << 8 >> 32))")
         local.prepare()
         self.crash()
         self.commit_and_seed_replica(self.reported("interrupted local commit", local), local)
@@ -170,13 +118,27 @@ class Recovery(unittest.TestCase):
     def test_only_a_recent_commit_of_an_earlier_primary_is_completed(self) -> None:
         recent, old = self.begin(), self.begin()
         for local, age in ((recent, 0), (old, 3600)):
-            marker = f"local {self.replica.server_id} 1 {int(time.time()) - age}"
+            marker = f"local {self.replica.server_id} 1 {int(time.time()) - age} 1"
             local.run(f"INSERT INTO assent_names VALUES ('{local.name}', '{marker}')",
                       "XA END {xid}", "XA PREPARE {xid}")
         self.crash()
         remedies.finish_unidentified(self.primary, self.reported("interrupted local commit", old))
         self.assert_settled(recent.name, present=True)
         self.assert_settled(old.name, present=False)
+
+    def test_evidence_against_an_old_commit_does_not_expire(self) -> None:
+        self.site.agent.stop()
+        local, now = self.begin(), int(time.time())
+        local.run(f"INSERT INTO assent_names VALUES ('{local.name}', 'local 904 1 {now - 3600} 1')",
+                  "XA END {xid}", "XA PREPARE {xid}")
+        self.primary.run(f"INSERT INTO assent_names VALUES ('later', 'local 904 1 {now} 2')")
+        self.crash()
+        self.site.agent.start()
+        self.wait_for_scans(4)
+        remedies.finish_unidentified(self.primary, self.reported("has since restarted", local))
+        self.assert_settled(local.name, present=False)
+        self.site.expect("the evidence is deleted", lambda: not self.primary.run(
+            "SELECT 1 FROM assent_names WHERE name = 'later'"))
 
     # Transactions without a row
 
@@ -217,6 +179,12 @@ class Recovery(unittest.TestCase):
         self.wait_for_scans(4)
         self.assertEqual(remedies.finish_unidentified(self.primary, xid), "PREPARE")
         self.assert_settled(local.name, present=False)
+
+    def test_seeded_commit_of_a_branch_without_its_row_is_detected(self) -> None:
+        with seeded_bug(self.site.agent, "unmarked_is_local"):
+            self.assertRaisesRegex(
+                AssertionError, ENDED,
+                self.test_aborted_promoted_branch_without_its_row_is_not_committed)
 
     def test_advice_keeps_the_logged_commit_of_a_released_client(self) -> None:
         self.site.set_binlog_grants(True)
@@ -266,8 +234,7 @@ class Recovery(unittest.TestCase):
         for lock_wait, retries, running in (("DEFAULT", "DEFAULT", "Yes"), ("1", "0", "No")):
             self.limit_replica(lock_wait, retries)
             local = self.begin()
-            self.crash_after_logging(lambda: local.run(TEMPLATES["end"], TEMPLATES["commit"]),
-                                     repeat_work_before_the_agent_returns)
+            self.crash_after_logging(local.commit, repeat_work_before_the_agent_returns)
             xid = self.reported(remedies.ONLY_ON_REPLICA, local)
             self.assertEqual(self.replica.run("SHOW REPLICA STATUS")[0][11], running)
             remedies.roll_back_on_replica(self.primary, self.replica, xid)
@@ -282,13 +249,19 @@ class Recovery(unittest.TestCase):
         def samples() -> int:
             return int(self.replica.run("SHOW GLOBAL STATUS LIKE 'Com_xa_recover'")[0][1])
 
+        def wait_for_samples(count: int) -> None:
+            enough = samples() + count
+            self.site.expect("the agent has checked the replica", lambda: samples() > enough)
+
         local = self.begin().prepare()
         self.site.wait_for_replica()
+        wait_for_samples(2)
         self.replica.run("STOP REPLICA SQL_THREAD")
         local.run("XA COMMIT {xid}")
-        enough = samples() + 15
-        self.site.expect("the agent has checked the replica", lambda: samples() > enough)
-        self.assertNotIn(remedies.ONLY_ON_REPLICA, self.doctor())
+        wait_for_samples(15)
+        advice = self.doctor()
+        self.assertNotIn(remedies.ONLY_ON_REPLICA, advice)
+        self.assertNotIn(remedies.STOPPED, advice)
         self.replica.run("START REPLICA")
         self.assert_settled(local.name, present=True)
 

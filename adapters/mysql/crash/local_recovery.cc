@@ -6,6 +6,7 @@
 #include "adapters/common/promotion.h"
 #include "adapters/common/text.h"
 #include "adapters/mysql/finish/detached.h"
+#include "base/mutant.h"
 
 namespace assent::adapters::mysql {
 namespace {
@@ -45,6 +46,22 @@ bool AreCommitsBlocked(Connection& connection) {
   return rows != nullptr && !rows->empty();
 }
 
+// A crash may have removed another server's commit there, and its application may then have
+// repeated the work. Replication shows no restart, but the repetition leaves a marker of a later
+// run. The age limit is for repetitions without a marker. Returns the obstacle, if any.
+std::string CheckInherited(Connection& connection, const CommitMarker& marker, int64_t now) {
+  const std::string server = "the server with server_id " + std::to_string(marker.server_id);
+  const auto latest = ReadLatestRun(connection, marker.server_id);
+  if (const auto* error = std::get_if<SqlError>(&latest)) {
+    return "reading assent_names failed: " + TextOf(*error);
+  }
+  if (std::get<int64_t>(latest) > marker.run && !MutantOn(Mutant::kLaterRunIgnored)) {
+    return server + " prepared it, and has since restarted and taken writes";
+  }
+  if (marker.time >= now - kInheritedAgeMax.count()) return "";
+  return server + " prepared it more than " + std::to_string(kInheritedAgeMax.count()) + " s ago";
+}
+
 }  // namespace
 
 void LocalRecovery::RecoverMarked(Connection& connection, const std::string& name,
@@ -70,14 +87,13 @@ void LocalRecovery::RecoverMarked(Connection& connection, const std::string& nam
   }
   const auto logged = log.Of(connection, name, connection.options().resource);
   if (!logged.ok()) return;
-  const auto server_time = static_cast<int64_t>(ToUnsigned(row[0].value_or("")));
-  if (inherited && !IsEnding(*logged) && marker.time < server_time - kInheritedAgeMax.count()) {
-    leftover->obstacle = "the server with server_id " + std::to_string(marker.server_id) +
-                         " prepared it more than " + std::to_string(kInheritedAgeMax.count()) +
-                         " s ago";
-    return;
+  if (inherited && !IsEnding(*logged)) {
+    const auto server_time = static_cast<int64_t>(ToUnsigned(row[0].value_or("")));
+    leftover->obstacle = CheckInherited(connection, marker, server_time);
+    if (!leftover->obstacle.empty()) return;
   }
-  // InnoDB prepares first if the transaction began with a write to a non-transactional table.
+  // InnoDB prepares first if the transaction began with a write to a non-transactional table. A
+  // restored copy of a replica can also have a transaction that its primary has lost.
   if (!inherited && !of_this_run && *logged == Logged::kNothing) {
     leftover->obstacle = "the end of the binary log lacks its XA PREPARE";
     return;
@@ -115,7 +131,8 @@ void LocalRecovery::Scan(Connection& connection, const Listing& listing, LoggedE
     const int scans = count(name).scans;
     if (scans <= 1) continue;
     const auto logged = log.Of(connection, name, resource);
-    if (logged.ok() && IsEnding(*logged) && EndLocal(connection, name, *logged).empty()) continue;
+    const bool proved = logged.ok() && (IsEnding(*logged) || MutantOn(Mutant::kUnmarkedIsLocal));
+    if (proved && EndLocal(connection, name, *logged).empty()) continue;
     if (scans == kScansBeforeReport) unidentified.push_back(LocalXaLiteral(name, resource));
   }
 

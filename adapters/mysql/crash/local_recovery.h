@@ -21,9 +21,6 @@ class LocalRecovery {
   // A transaction is also listed while its session commits it or rolls it back.
   static constexpr int kScansBeforeReport = 3;
   static constexpr std::chrono::seconds kHeldBeforeReport{60};
-  // An older commit of another server may be one that a crash removed there, and that its
-  // application has since repeated.
-  static constexpr std::chrono::seconds kInheritedAgeMax{300};
 
   // Finishes the transactions whose outcome is proved. `listing` must be of the primary.
   void Scan(Connection& connection, const Listing& listing, LoggedEndings& log);

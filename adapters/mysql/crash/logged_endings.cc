@@ -7,6 +7,7 @@
 
 #include "adapters/common/xid.h"
 #include "base/concat.h"
+#include "base/mutant.h"
 
 namespace assent::adapters::mysql {
 namespace {
@@ -36,7 +37,7 @@ class LogTailReader {
       files.pop_back();
     }
     for (const Place& start : starts) ReadToEnd(start);
-    if (!failed_ && !cut_short_ && !starts.empty()) tail_.others = Logged::kNothing;
+    if (!failed_ && !cut_short_) tail_.others = Logged::kNothing;
     return std::move(tail_);
   }
   bool failed() const { return failed_; }
@@ -130,6 +131,7 @@ Result<Logged> LoggedEndings::Of(Connection& connection, std::string_view gtrid,
                                  std::string_view bqual) {
   const ServerFacts& facts = connection.facts();
   if (facts.flavour != Flavour::kMariadb || !facts.log_bin) return Logged::kUnknown;
+  if (MutantOn(Mutant::kLoggedEndIgnored)) return Logged::kUnknown;
   const auto find_in = [&](const LogTail& tail) {
     const auto found = tail.events.find(Concat({"X'", Hex(gtrid), "',X'", Hex(bqual), "'"}));
     return found == tail.events.end() ? tail.others : found->second;

@@ -16,7 +16,7 @@ namespace assent::adapters::mysql {
 
 // The last event of a branch among those that shortly precede the server's start.
 enum class Logged : uint8_t {
-  kUnknown,  // There is no such log, or not all of it can be read (BINLOG MONITOR).
+  kUnknown,  // The server has no log, or not all of it can be read (BINLOG MONITOR).
   kNothing,
   kPrepare,
   kCommit,

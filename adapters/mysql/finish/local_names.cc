@@ -1,11 +1,13 @@
 #include "adapters/mysql/finish/local_names.h"
 
+#include <algorithm>
 #include <chrono>
 #include <sstream>
 #include <utility>
 #include <vector>
 
 #include "adapters/common/promotion.h"
+#include "adapters/common/text.h"
 #include "adapters/mysql/connection/delete_rows.h"
 #include "adapters/mysql/doctor/setup.h"
 
@@ -40,9 +42,42 @@ std::optional<CommitMarker> ParseMarker(const std::string& text) {
   std::istringstream fields(text);
   std::string word;
   CommitMarker marker;
-  fields >> word >> marker.server_id >> marker.connection_id >> marker.time;
+  fields >> word >> marker.server_id >> marker.connection_id >> marker.time >> marker.run;
   if (fields.fail() || word != "local") return std::nullopt;
   return marker;
+}
+
+// A marker is evidence only against commits of an earlier run. Those that only a replica has soon
+// exceed kInheritedAgeMax; the factor allows for clock skew.
+bool IsEvidence(const CommitMarker& marker, int64_t now,
+                const std::map<std::string, CommitMarker>& prepared) {
+  return marker.run >= now - 2 * kInheritedAgeMax.count() ||
+         std::ranges::any_of(prepared, [&](const auto& other) {
+           return other.second.server_id == marker.server_id && other.second.run < marker.run;
+         });
+}
+
+// Each row has a name, a gid and the server's time. The name breaks ties, so that agents with
+// different rows never delete all markers of a run.
+std::vector<std::string> NamesToDelete(const std::vector<Row>& rows,
+                                       const std::map<std::string, CommitMarker>& prepared) {
+  std::vector<std::string> names;
+  std::map<uint64_t, std::pair<int64_t, std::string>> kept;  // The run and the name, by server.
+  for (const Row& row : rows) {
+    std::string name = row[0].value_or("");
+    const auto marker = ParseMarker(row[1].value_or(""));
+    const auto now = static_cast<int64_t>(ToUnsigned(row[2].value_or("")));
+    if (!marker || !IsEvidence(*marker, now, prepared)) {
+      names.push_back(std::move(name));
+      continue;
+    }
+    std::pair other(marker->run, std::move(name));
+    const auto [latest, is_first] = kept.try_emplace(marker->server_id, other);
+    if (is_first) continue;
+    if (latest->second < other) latest->second.swap(other);
+    names.push_back(std::move(other.second));
+  }
+  return names;
 }
 
 }  // namespace
@@ -76,22 +111,33 @@ std::variant<LocalNames, SqlError> ReadLocalNames(Connection& connection,
   return found;
 }
 
-void DeleteCommittedNames(Connection& connection) {
+std::variant<int64_t, SqlError> ReadLatestRun(Connection& connection, uint64_t server_id) {
+  auto answer = QueryAtLevel(
+      connection, "READ UNCOMMITTED",
+      "SELECT /*M! SQL_NO_CACHE */ MAX(CAST(SUBSTRING_INDEX(gid, ' ', -1) AS UNSIGNED)) FROM " +
+          NamesTable(connection.options().database) + " WHERE gid LIKE 'local " +
+          std::to_string(server_id) + " %' LIMIT 1");
+  if (auto* error = std::get_if<SqlError>(&answer)) return std::move(*error);
+  return static_cast<int64_t>(ToUnsigned(std::get<std::vector<Row>>(answer).at(0)[0].value_or("")));
+}
+
+void DeleteCommittedNames(Connection& connection,
+                          const std::map<std::string, CommitMarker>& prepared) {
   const std::string table = NamesTable(connection.options().database);
   const auto until = std::chrono::steady_clock::now() + kDeletionTimeMax;
   while (std::chrono::steady_clock::now() < until) {
     // If the server's default is READ UNCOMMITTED, the deletion would wait for prepared branches.
-    const auto answer =
-        QueryAtLevel(connection, "READ COMMITTED",
-                     "SELECT name FROM " + table + " LIMIT " + std::to_string(kRowsDeletedAtOnce));
+    const auto answer = QueryAtLevel(connection, "READ COMMITTED",
+                                     "SELECT name, gid, UNIX_TIMESTAMP() FROM " + table +
+                                         " LIMIT " + std::to_string(kRowsDeletedAtOnce));
     const auto* rows = std::get_if<std::vector<Row>>(&answer);
-    if (rows == nullptr || rows->empty()) return;
-    std::vector<std::string> names;
-    for (const Row& row : *rows) names.push_back(row[0].value_or(""));
+    if (rows == nullptr) return;
+    const std::vector<std::string> names = NamesToDelete(*rows, prepared);
+    if (names.empty()) return;
     RunOrLose(connection, kLimitLockWaits);
     const bool failed = DeleteRows(connection, table, "name", names).has_value();
     RunOrLose(connection, kRestoreLockWaits);
-    if (failed || names.size() < kRowsDeletedAtOnce) return;
+    if (failed || rows->size() < kRowsDeletedAtOnce) return;
   }
 }
 

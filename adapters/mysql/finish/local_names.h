@@ -4,6 +4,7 @@
 // prepared branches.
 #pragma once
 
+#include <chrono>
 #include <map>
 #include <optional>
 #include <set>
@@ -16,12 +17,17 @@
 namespace assent::adapters::mysql {
 
 // Proves that a transaction is local, and that its application has requested the commit. It is
-// stored in place of a gid, as "local SERVER_ID CONNECTION_ID UNIX_TIME".
+// stored in place of a gid, as "local SERVER_ID CONNECTION_ID UNIX_TIME RUN".
 struct CommitMarker {
   uint64_t server_id = 0;
   uint64_t connection_id = 0;
   int64_t time = 0;
+  // ServerFacts::server_started, as UUID_SHORT() encodes it: every 2^24 calls add a second.
+  int64_t run = 0;
 };
+
+// An agent completes another server's commit only up to this age.
+inline constexpr std::chrono::seconds kInheritedAgeMax{300};
 
 // By local name.
 struct LocalNames {
@@ -32,9 +38,14 @@ struct LocalNames {
 std::variant<LocalNames, SqlError> ReadLocalNames(Connection& connection,
                                                   const std::set<std::string>& names);
 
-// Deletes the rows of committed branches for a limited time. Errors are ignored: the rows are
-// harmless, and the next call tries again.
-void DeleteCommittedNames(Connection& connection);
+// The latest CommitMarker::run of this server, or 0. Includes uncommitted rows.
+std::variant<int64_t, SqlError> ReadLatestRun(Connection& connection, uint64_t server_id);
+
+// Deletes the rows of committed branches for a limited time. For ReadLatestRun, it keeps the latest
+// marker of a server if its run is recent, or later than that of a `prepared` marker. Errors are
+// ignored: the rows are harmless, and the next call tries again.
+void DeleteCommittedNames(Connection& connection,
+                          const std::map<std::string, CommitMarker>& prepared);
 
 // Creates the table if this user may. Returns a finding unless the agent can use it.
 std::optional<Finding> PrepareLocalNames(Connection& connection);

@@ -17,9 +17,9 @@ constexpr char kLocalEnd[] =
     "('HANDLER_WRITE', 'HANDLER_UPDATE', 'HANDLER_DELETE')); IF @assent_writes <> @assent_before "
     "THEN BEGIN DECLARE EXIT HANDLER FOR 1205 DO SLEEP(1); BEGIN SET STATEMENT lock_wait_timeout "
     "= 0 FOR EXECUTE IMMEDIATE CONCAT('INSERT INTO assent_names (name, gid) VALUES (''{name}'', "
-    "''local ', @@server_id, ' ', CONNECTION_ID(), ' ', UNIX_TIMESTAMP(), ''')'); SET "
-    "@assent_writes = @assent_writes + 1; END; END; END IF; END IF; */ XA END {xid} /*M! ; END; "
-    "END */";
+    "''local ', @@server_id, ' ', CONNECTION_ID(), ' ', UNIX_TIMESTAMP(), ' ', UUID_SHORT() "
+    "<< 8 >> 32, ''')'); SET @assent_writes = @assent_writes + 1; END; END; END IF; END IF; */ XA "
+    "END {xid} /*M! ; END; END */";
 constexpr char kLocalCommit[] =
     "/*M! IF @@log_bin AND @@sql_log_bin THEN BEGIN DECLARE EXIT HANDLER FOR 1399 DO 0; BEGIN IF "
     "CONCAT(@@read_only) NOT IN ('0', 'OFF') THEN XA COMMIT {xid}; END IF; END; END; XA PREPARE "

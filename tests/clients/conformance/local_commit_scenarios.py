@@ -121,6 +121,9 @@ class LoggedLocalCommit(_LocalCommit):
 
     def test_only_a_writer_is_logged_and_marked(self) -> None:
         app = self.application(self.client, self.variant)
+        started = self.server.value("SELECT UNIX_TIMESTAMP() - CAST(variable_value AS UNSIGNED) "
+                                    "FROM information_schema.global_status "
+                                    "WHERE variable_name = 'UPTIME'")
         for _ in range(2):  # The second reader follows a writer on its session.
             app.begin([MY], local_first=True)
             session = self.query(app, "SELECT CONNECTION_ID(), count(*) FROM entries")
@@ -135,7 +138,7 @@ class LoggedLocalCommit(_LocalCommit):
             self.assertEqual(len(markers), int(self.variant == "ordinary"))
             for name, gid in markers:
                 self.assertRegex(events, rf"bank\.assent_names.*XA PREPARE X'{name.encode().hex()}")
-                self.assertIn(gid, [f"local {self.server.port} {session} {second}"
+                self.assertIn(gid, [f"local {self.server.port} {session} {second} {started}"
                                     for second in range(began, int(time.time()) + 1)])
 
 

@@ -15,7 +15,7 @@ const (
 		"BEGIN DECLARE EXIT HANDLER FOR 1205 DO SLEEP(1); " +
 		"BEGIN SET STATEMENT lock_wait_timeout = 0 FOR EXECUTE IMMEDIATE CONCAT('INSERT INTO " +
 		"assent_names (name, gid) VALUES (''{name}'', ''local ', @@server_id, ' ', " +
-		"CONNECTION_ID(), ' ', UNIX_TIMESTAMP(), ''')'); " +
+		"CONNECTION_ID(), ' ', UNIX_TIMESTAMP(), ' ', UUID_SHORT() << 8 >> 32, ''')'); " +
 		"SET @assent_writes = @assent_writes + 1; END; END; END IF; END IF; " +
 		"*/ XA END {xid} /*M! ; END; END */"
 	localCommit = "/*M! IF @@log_bin AND @@sql_log_bin THEN " +
