@@ -25,13 +25,15 @@ from sqlalchemy.orm.state import InstanceState
 from ._branch import scope, threads
 from ._branch.guard import guard_of, late_work
 from ._branch.patching import wrap_method
+from ._compat.sqlalchemy import common
+from ._compat.sqlalchemy.lease import Checkout, Lease, lease_of
 from ._drivers.screening import may_write
-from ._integrations import alchemy_common as common
-from ._integrations import alchemy_dialect, alchemy_session, starlette_responses
+from ._integrations import starlette_responses
 from ._integrations.alchemy_errors import translating
-from ._integrations.alchemy_lease import Checkout, Lease, lease_of
-from ._integrations.alchemy_loan import loan_of
-from ._integrations.alchemy_scope import OwnScope, Settings
+from ._integrations.sqlalchemy import dialect as alchemy_dialect
+from ._integrations.sqlalchemy import session as alchemy_session
+from ._integrations.sqlalchemy.loan import loan_of
+from ._integrations.sqlalchemy.scope import OwnScope, Settings
 from ._transaction import running
 from ._transaction.unit import Unit
 from ._values import private

@@ -4,8 +4,8 @@ from typing import Any
 from unittest import mock
 
 import assent
+from assent._branch.interception.hooks import Hooks
 from assent._branch.patching import wrap_method
-from assent._branch.hooks import Hooks
 from test_outcomes import WithServers
 
 

@@ -28,7 +28,7 @@ def late_work(resource: str) -> InvalidArgument:
 
 
 class Guard:
-    """Lasts for one branch. The methods of the driver report to it (see hooks.py)."""
+    """Lasts for one branch. The methods of the driver report to it (see interception/)."""
 
     def __init__(self, resource: str, driver: Driver) -> None:
         self.resource = resource
@@ -41,7 +41,7 @@ class Guard:
         self.refused = False  # A statement did not run, because the transaction had failed.
         self.running = 0
         self.unawaited: Set[object] = set()
-        self.borrowers: "weakref.WeakSet[object]" = weakref.WeakSet()  # See pools.py.
+        self.borrowers: "weakref.WeakSet[object]" = weakref.WeakSet()  # See interception/pools.py.
         # Receives the SQL of each call that does work, or "" if the call has none.
         self.observer: Callable[[str], None] = lambda _: None
         self.writers: Optional[Set[Any]] = None  # The unit's, unless a framework tracks them.

@@ -18,8 +18,9 @@ from .._values.log import log
 from ..errors import Aborted, InvalidArgument
 from ..outcome import Abort, AbortCause, BranchCause
 from ..v1 import common_pb2
-from . import driver_hooks, pools, threads
+from . import threads
 from .guard import Guard
+from .interception import driver_hooks, pools
 from .legacy_steps import legacy_steps
 from .own_vote import OwnVote
 

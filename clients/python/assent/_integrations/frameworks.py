@@ -11,7 +11,7 @@ from .._transaction.unit import Unit
 
 @functools.cache
 def _django_claim() -> Callable[[Unit, str, Any], bool]:
-    from .django_scope import claim
+    from .django.scope import claim
     return claim
 
 
@@ -22,19 +22,19 @@ class _Frameworks:
     def postpone(self, unit: Unit, resource: str, given: Any, may_enlist: bool) -> bool:
         if not (may_enlist and unit.shared.io.blocks and "django.db" in sys.modules):
             return False
-        from . import django_binding
+        from .._compat.django import binding as django_binding
         return django_binding.postpone(unit, resource, given)
 
     async def adopt(self, unit: Unit, given: Any, lazily: bool) -> Driver:
         if isinstance(given, Driver):
             return given
         if "sqlalchemy" in sys.modules:
-            from . import alchemy_binding
+            from .._compat.sqlalchemy import binding as alchemy_binding
             driver = await alchemy_binding.adopt(unit, given)
             if driver is not None:
                 return driver
         if "django.db" in sys.modules:
-            from . import django_binding
+            from .._compat.django import binding as django_binding
             return django_binding.adopt(unit, given, lazily)
         return driver_of(given)
 

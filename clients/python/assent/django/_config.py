@@ -7,8 +7,8 @@ from django.conf import settings
 from django.core.exceptions import ImproperlyConfigured
 from django.db import connections
 
-from .._integrations.django_backend import ScopeMixin
-from .._integrations.django_write_guard import RESOURCE
+from .._integrations.django.backend import ScopeMixin
+from .._integrations.django.write_guard import RESOURCE
 from ..client import Client
 from ..errors import InvalidArgument
 

@@ -11,7 +11,7 @@ from django.http.request import RawPostDataException
 from django.utils.module_loading import import_string
 
 from .._integrations import http
-from .._integrations.django_backend import block_observer
+from .._integrations.django.backend import block_observer
 from .._transaction import running
 from .._transport.io import finish
 from .._values import private

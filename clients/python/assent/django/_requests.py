@@ -9,10 +9,10 @@ from abc import abstractmethod
 from contextlib import ExitStack
 from typing import Any, Callable, Dict, List, Optional
 
-from .._integrations.django_backend import block_observer
-from .._integrations.django_member import Membership, aborted
-from .._integrations.django_scope import BackendScope, TestScope, require_autocommit
-from .._integrations.django_write_guard import RESOURCE
+from .._integrations.django.backend import block_observer
+from .._integrations.django.member import Membership, aborted
+from .._integrations.django.scope import BackendScope, TestScope, require_autocommit
+from .._integrations.django.write_guard import RESOURCE
 from .._transaction.unit import Unit
 from ._config import client
 from ._transactions import OutermostScope, atomic

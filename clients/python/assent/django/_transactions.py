@@ -11,10 +11,10 @@ from django.db import IntegrityError
 from .._branch import scope as context
 from .._branch.patching import returns_coroutine
 from .._drivers.local import is_interruption
-from .._integrations.django_backend import ScopeMixin
-from .._integrations.django_errors import also, as_django_error, django_cause
-from .._integrations.django_member import aborted
-from .._integrations.django_scope import BackendScope, enter_atomic, scope_of
+from .._integrations.django.backend import ScopeMixin
+from .._integrations.django.errors import also, as_django_error, django_cause
+from .._integrations.django.member import aborted
+from .._integrations.django.scope import BackendScope, enter_atomic, scope_of
 from .._transaction import running
 from .._transaction.pending import PendingUnit
 from .._transaction.unit import Unit
@@ -31,7 +31,7 @@ Function = TypeVar("Function", bound=Callable[..., Any])
 
 @functools.cache
 def _guard_released_engines() -> None:
-    importlib.import_module(".._integrations.django_escapes", __package__)
+    importlib.import_module(".._compat.django.escapes", __package__)
 
 
 if may_use_released_engines():
@@ -137,7 +137,7 @@ def _savepoints(unit: Unit, found: Dict[str, Any]) -> Iterator[None]:
 @contextmanager
 def _inner_block(unit: Unit, found: Dict[str, Any]) -> Iterator[None]:
     """With Django's own backends, any failure aborts everything."""
-    from .._integrations.django_binding import is_enlisted
+    from .._compat.django.binding import is_enlisted
     with unit.working():
         missing = [one.alias for one in found.values() if not is_enlisted(one)]
         for resource, database in _idle_databases(missing).items():

@@ -164,7 +164,7 @@ class WithoutServers(BackendTest):
 
     def test_nothing_is_patched(self) -> None:
         assent.django.atomic(add)("a", ["default"])
-        self.assertNotIn("assent._integrations.django_binding", sys.modules)
+        self.assertNotIn("assent._compat", sys.modules)
         self.assertEqual(sys.modules["assent._branch.patching"]._wrapped, {})
 
     def test_unused_database_is_not_opened(self) -> None:

@@ -27,7 +27,7 @@ django.conf.settings.configure(ASSENT={"TEST_MODE": True}, DATABASES={"default":
 import assent.django
 with assent.django.atomic():
     django.db.connection.cursor().execute("CREATE TABLE entries (v text)")
-assert "assent._integrations.django_binding" not in sys.modules
+assert "assent._compat" not in sys.modules
 assert not sys.modules["assent._branch.patching"]._wrapped
 """
 

@@ -6,7 +6,8 @@ import inspect
 from pathlib import Path
 from typing import Set, Tuple
 
-from assent._branch import driver_hooks, patching
+from assent._branch import patching
+from assent._branch.interception import driver_hooks
 
 MODULES = "MySQLdb.connections aiomysql asyncpg mysql.connector psycopg psycopg2 pymysql".split()
 

@@ -201,14 +201,14 @@ class Shared:
 
         @skipIf(django.VERSION < (5, 1), "the pool needs Django 5.1")
         def test_pool(self) -> None:
-            self.enterContext(mock.patch("assent._integrations.django_loans._POOL_WAIT", 60))
+            self.enterContext(mock.patch("assent._integrations.django.loans._POOL_WAIT", 60))
             database = self.configure("default", CONN_MAX_AGE=0,
                                       OPTIONS={"pool": {"min_size": 1, "max_size": 1}})
             self.addCleanup(database.close_pool)
             self.commit(PG, insert("a"))
             with self.costs(JOIN, mock.ANY, decisions=1):
                 self.commit(PG, insert("b"))
-            with mock.patch("assent._integrations.django_loans._POOL_WAIT", 0.001):
+            with mock.patch("assent._integrations.django.loans._POOL_WAIT", 0.001):
                 tx = self.call(PG, insert("c"))
                 database.ensure_connection()  # The pool is now exhausted.
                 with self.assertLogs("assent", "WARNING"):

@@ -4,15 +4,15 @@ from typing import Any, Callable, Coroutine, Dict, Iterator, Optional, Protocol,
 
 from sqlalchemy import util
 
-from .._branch.member import Member
-from .._drivers.base import Status
-from .._drivers.database_errors import is_database_error
-from .._drivers.loan import Loan
-from .._drivers.local import Ends
-from .._drivers.screening import why_not_serializable
-from .._transaction.unit import Unit
-from .._values.log import log
-from .alchemy_errors import translating
+from ..._branch.member import Member
+from ..._drivers.base import Status
+from ..._drivers.database_errors import is_database_error
+from ..._drivers.loan import Loan
+from ..._drivers.local import Ends
+from ..._drivers.screening import why_not_serializable
+from ..._transaction.unit import Unit
+from ..._values.log import log
+from ..alchemy_errors import translating
 
 T = TypeVar("T")
 KEY = "assent.membership"  # In the `info` of a pooled connection.

@@ -7,13 +7,13 @@ from sqlalchemy.engine import Connection, Engine
 from sqlalchemy.exc import UnboundExecutionError
 from sqlalchemy.orm import Session
 
-from .._drivers.base import IN_TRANSACTION, Driver
-from .._transaction.unit import Unit
-from .._transport.io import AsyncIo
-from .._values import private
-from ..errors import InvalidArgument
-from . import alchemy_common as common
-from .alchemy_lease import Checkout, Lease, lease_of
+from ..._drivers.base import IN_TRANSACTION, Driver
+from ..._transaction.unit import Unit
+from ..._transport.io import AsyncIo
+from ..._values import private
+from ...errors import InvalidArgument
+from . import common
+from .lease import Checkout, Lease, lease_of
 
 _REGISTER = "call assent.sqlalchemy.register(engine, resource) for each engine instead"
 

@@ -5,13 +5,13 @@ from typing import TYPE_CHECKING, Any, ClassVar, Dict, Optional, Union
 from sqlalchemy import event, exc
 from sqlalchemy.engine import Connection
 
-from .._branch import threads
-from .._transaction import running
-from .._transaction.unit import Unit
-from .._values import private
-from ..errors import InvalidArgument
-from .alchemy_dialect import ScopeDialect
-from .alchemy_scope import OuterScope, OwnScope, Settings
+from ..._branch import threads
+from ..._transaction import running
+from ..._transaction.unit import Unit
+from ..._values import private
+from ...errors import InvalidArgument
+from .dialect import ScopeDialect
+from .scope import OuterScope, OwnScope, Settings
 
 if TYPE_CHECKING:
     from sqlalchemy.orm import Session as _Base

@@ -4,15 +4,15 @@ from typing import Any
 
 from django.db.backends.utils import CursorWrapper
 
-from .._branch import threads
-from .._branch.guard import late_work
-from .._branch.patching import wrap_method
-from .._drivers.screening import may_write
-from .._transaction import running
-from . import django_binding
-from .django_backend import ScopeMixin
-from .django_scope import scope_of
-from .django_write_guard import RESOURCE
+from ..._branch import threads
+from ..._branch.guard import late_work
+from ..._branch.patching import wrap_method
+from ..._drivers.screening import may_write
+from ..._integrations.django.backend import ScopeMixin
+from ..._integrations.django.scope import scope_of
+from ..._integrations.django.write_guard import RESOURCE
+from ..._transaction import running
+from . import binding
 
 
 def _refuse_escape(original: Any, cursor: Any, sql: Any, *args: Any, **kwargs: Any) -> Any:
@@ -20,10 +20,10 @@ def _refuse_escape(original: Any, cursor: Any, sql: Any, *args: Any, **kwargs: A
     if isinstance(database, ScopeMixin):
         return original(cursor, sql, *args, **kwargs)
     unit = running.unit() or running.starter()
-    django_binding.note_refusal(database)  # callproc() bypasses Django's execute wrappers.
+    binding.note_refusal(database)  # callproc() bypasses Django's execute wrappers.
     resource = database.settings_dict.get(RESOURCE, "")
     if (unit is None or resource is None or scope_of(unit) or unit.shared.test_mode or
-            django_binding.guard_behind(database.connection) or
+            binding.guard_behind(database.connection) or
             not may_write(str(sql), database.vendor == "postgresql")):
         return original(cursor, sql, *args, **kwargs)
     if unit.sealed:

@@ -4,10 +4,10 @@ import sys
 from operator import attrgetter
 from typing import Any, Callable
 
-from .._values import private
-from . import scope
-from .patching import is_async, wrap_method
-from .stragglers import inherited_guards
+from ..._values import private
+from .. import scope
+from ..patching import is_async, wrap_method
+from ..stragglers import inherited_guards
 
 # Module, class, method, and the attribute of its result that is the driver's connection.
 # For asyncpg, see Driver.recycled.

@@ -4,7 +4,7 @@ from typing import Any, Callable, Dict, List, Optional
 from django.db import OperationalError
 from django.db.backends.base.base import BaseDatabaseWrapper
 
-from .._values import private
+from ..._values import private
 
 _ATTRIBUTE = "_assent_dormant"
 

@@ -4,8 +4,8 @@ import sys
 from operator import attrgetter
 from typing import Any
 
-from .._values import private
-from .guard import Guard
+from ..._values import private
+from ..guard import Guard
 from .hooks import Arguments, Hooks, Keywords, control
 
 _FETCHES = "fetchone fetchmany fetchall"

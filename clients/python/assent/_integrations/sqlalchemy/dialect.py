@@ -8,10 +8,10 @@ from sqlalchemy.dialects import registry
 from sqlalchemy.engine import CreateEnginePlugin
 from sqlalchemy.engine.default import DefaultDialect
 
-from .._transaction import running
-from ..errors import InvalidArgument
-from .alchemy_member import KEY, info_of, membership_of
-from .alchemy_solo import CLEAN
+from ..._transaction import running
+from ...errors import InvalidArgument
+from .member import KEY, info_of, membership_of
+from .solo import CLEAN
 
 if TYPE_CHECKING:
     from sqlalchemy.engine import Dialect as _Base

@@ -1,8 +1,8 @@
 """Refuses writes to a Django database that takes no part in the running transaction."""
 from typing import Any, Callable
 
-from .._branch import scope
-from .._drivers.screening import may_write
+from ..._branch import scope
+from ..._drivers.screening import may_write
 
 RESOURCE = "ASSENT_RESOURCE"
 

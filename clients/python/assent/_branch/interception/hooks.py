@@ -4,12 +4,12 @@ import functools
 import sys
 from typing import Any, Callable, Dict, Iterator, Optional, Tuple
 
-from .._drivers.exemption import exempt, exempted
-from .._drivers.session_state import note_reset
-from .._transport.io import finish
-from .guard import Guard, guard_of
-from .patching import is_async, unguardable, wrap_method
-from .stragglers import note_statement, refuse_late_work
+from ..._drivers.exemption import exempt, exempted
+from ..._drivers.session_state import note_reset
+from ..._transport.io import finish
+from ..guard import Guard, guard_of
+from ..patching import is_async, unguardable, wrap_method
+from ..stragglers import note_statement, refuse_late_work
 
 Arguments = Tuple[Any, ...]
 Keywords = Dict[str, Any]

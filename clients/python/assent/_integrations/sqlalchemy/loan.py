@@ -3,8 +3,8 @@ from typing import Any, Awaitable, Callable, Optional
 
 from sqlalchemy.pool import NullPool, QueuePool
 
-from .._drivers.loan import Loan
-from .._transaction.unit import Unit
+from ..._drivers.loan import Loan
+from ..._transaction.unit import Unit
 
 
 class PoolLoan(Loan):

@@ -8,19 +8,19 @@ from django.db import DEFAULT_DB_ALIAS, connection, connections, transaction
 from django.db.backends.base.base import BaseDatabaseWrapper
 from django.db.backends.base.features import BaseDatabaseFeatures
 
-from .._branch import scope
-from .._branch.guard import Guard, guard_of, late_work
-from .._drivers.base import Driver
-from .._drivers.detection import behind_proxies, driver_of
-from .._transaction.unit import Unit
-from .._transport.io import finish
-from .._values import private
-from ..errors import Aborted
-from ..outcome import Abort, AbortCause
-from . import django_exposure
-from .django_dormant import Dormant, dormant_of
-from .django_loans import loan_of
-from .django_scope import run_hook
+from ..._branch import scope
+from ..._branch.guard import Guard, guard_of, late_work
+from ..._drivers.base import Driver
+from ..._drivers.detection import behind_proxies, driver_of
+from ..._integrations.django.loans import loan_of
+from ..._integrations.django.scope import run_hook
+from ..._transaction.unit import Unit
+from ..._transport.io import finish
+from ..._values import private
+from ...errors import Aborted
+from ...outcome import Abort, AbortCause
+from . import exposure
+from .dormant import Dormant, dormant_of
 
 
 class _SupportsIgnoreConflicts:
@@ -37,7 +37,7 @@ class _SupportsIgnoreConflicts:
 
 
 BaseDatabaseFeatures.supports_ignore_conflicts = _SupportsIgnoreConflicts()
-django_exposure.install_hooks()
+exposure.install_hooks()
 
 
 def _wrapper_of(given: Any) -> Any:
@@ -71,7 +71,7 @@ def adopt(unit: Unit, given: Any, lazily: bool) -> Driver:
     driver = driver_of(wrapper.connection)
     if guard_of(driver.connection) is None:  # Otherwise the caller refuses it.
         driver.managed = True
-        driver.lazy = lazily and wrapper.autocommit and django_exposure.sees_first_use(driver)
+        driver.lazy = lazily and wrapper.autocommit and exposure.sees_first_use(driver)
         if wrapper.autocommit and not wrapper.in_atomic_block:
             driver.loan = loan_of(unit, wrapper)
         binding = DjangoBinding(unit, wrapper)

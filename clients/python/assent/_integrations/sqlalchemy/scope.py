@@ -8,19 +8,19 @@ from typing import Any, Collection, Coroutine, Dict, List, Optional, TypeVar
 from sqlalchemy import util
 from sqlalchemy.engine import Connection
 
-from .._branch.scope import detached
-from .._drivers.database_errors import branch_failure, database_cause
-from .._drivers.local import is_interruption
-from .._transaction.unit import Unit
-from .._transport.io import finish
-from .._values import private
-from .._values.log import log
-from ..errors import Aborted, AtomicityViolated, InvalidArgument, OutcomeUnknown
-from ..outcome import BranchCause
-from .alchemy_errors import as_sqlalchemy_error, translating
-from .alchemy_loan import loan_of
-from .alchemy_member import Membership, Pooled, await_
-from .alchemy_solo import Solo
+from ..._branch.scope import detached
+from ..._drivers.database_errors import branch_failure, database_cause
+from ..._drivers.local import is_interruption
+from ..._transaction.unit import Unit
+from ..._transport.io import finish
+from ..._values import private
+from ..._values.log import log
+from ...errors import Aborted, AtomicityViolated, InvalidArgument, OutcomeUnknown
+from ...outcome import BranchCause
+from ..alchemy_errors import as_sqlalchemy_error, translating
+from .loan import loan_of
+from .member import Membership, Pooled, await_
+from .solo import Solo
 
 T = TypeVar("T")
 

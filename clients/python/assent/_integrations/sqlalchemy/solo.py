@@ -3,11 +3,11 @@ unit would cost them as much time as their statements."""
 from contextlib import suppress
 from typing import Callable
 
-from .._drivers.detection import driver_of
-from .._drivers.local import (is_interruption, new_local_name, unknown_outcome, xa_commit, xa_id,
-                              xa_rollback)
-from .._transaction.unit import Unit
-from .alchemy_member import KEY, Membership, Pooled, Scope
+from ..._drivers.detection import driver_of
+from ..._drivers.local import (is_interruption, new_local_name, unknown_outcome, xa_commit, xa_id,
+                               xa_rollback)
+from ..._transaction.unit import Unit
+from .member import KEY, Membership, Pooled, Scope
 
 CLEAN = "assent.clean"  # In the `info` of a connection that needs no ROLLBACK from its pool.
 _IDLE = 0  # PGTransactionStatusType

@@ -10,15 +10,15 @@ from typing import Any, Dict, Iterator, Optional, Set
 
 from sqlalchemy import util
 
-from .._branch import threads
-from .._branch.guard import guard_of, late_work
-from .._drivers import screening
-from .._drivers.base import Driver, begin_modes
-from .._drivers.detection import driver_of
-from .._drivers.loan import Loan
-from .._transaction.unit import Unit
-from .._transport.io import AsyncIo, finish
-from .._values import private
+from ..._branch import threads
+from ..._branch.guard import guard_of, late_work
+from ..._drivers import screening
+from ..._drivers.base import Driver, begin_modes
+from ..._drivers.detection import driver_of
+from ..._drivers.loan import Loan
+from ..._transaction.unit import Unit
+from ..._transport.io import AsyncIo, finish
+from ..._values import private
 
 _await = getattr(util, "await_", None) or util.await_only
 _savepoint_numbers = itertools.count()

@@ -9,16 +9,16 @@ from django.conf import settings
 from django.db import DEFAULT_DB_ALIAS, DatabaseError, connection, connections, transaction
 from django.db.backends.base.base import BaseDatabaseWrapper
 
-from .._drivers.database_errors import Diagnosis
-from .._generated.database_errors import Condition, Phase
-from .._transaction.join import JoinCore
-from .._transaction.unit import Unit
-from .._transport import background
-from ..errors import InvalidArgument
-from ..outcome import Outcome
-from .django_backend import ScopeMixin
-from .django_member import Membership, aborted
-from .django_write_guard import RESOURCE, WriteGuard
+from ..._drivers.database_errors import Diagnosis
+from ..._generated.database_errors import Condition, Phase
+from ..._transaction.join import JoinCore
+from ..._transaction.unit import Unit
+from ..._transport import background
+from ...errors import InvalidArgument
+from ...outcome import Outcome
+from .backend import ScopeMixin
+from .member import Membership, aborted
+from .write_guard import RESOURCE, WriteGuard
 
 
 def run_hook(hook: Callable[[], Any]) -> None:

@@ -3,9 +3,9 @@ Django's own."""
 from contextvars import ContextVar
 from typing import TYPE_CHECKING, Any, Callable, Optional
 
-from .._branch import scope
-from .django_member import Membership
-from .django_write_guard import guard_against
+from ..._branch import scope
+from .member import Membership
+from .write_guard import guard_against
 
 if TYPE_CHECKING:
     from django.db.backends.base.base import BaseDatabaseWrapper as _Base

@@ -8,12 +8,12 @@ from sqlalchemy.engine import Connection, Engine
 from sqlalchemy.engine.default import DefaultDialect
 from sqlalchemy.orm import Session
 
-from .._branch.guard import guard_of
-from .._branch.patching import wrap_method
-from .._transaction import running
-from .._transaction.unit import Unit
-from .._values import private
-from .alchemy_lease import lease_of, reported
+from ..._branch.guard import guard_of
+from ..._branch.patching import wrap_method
+from ..._transaction import running
+from ..._transaction.unit import Unit
+from ..._values import private
+from .lease import lease_of, reported
 
 
 async def run(unit: Unit, engine: Any, function: Callable[..., Any], *args: Any) -> Any:

@@ -8,8 +8,8 @@ from typing import Any, Deque, List, Optional
 
 from django.db import InterfaceError
 
-from .._drivers.detection import behind_proxies, driver_of
-from .._drivers.exemption import exempt
+from ..._drivers.detection import behind_proxies, driver_of
+from ..._drivers.exemption import exempt
 
 _ATTRIBUTE = "_assent_spares"
 _IDLE_MAX = 30.0  # Seconds. A server or a firewall may drop an idle connection.

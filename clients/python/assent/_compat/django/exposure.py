@@ -8,17 +8,17 @@ from weakref import WeakValueDictionary
 
 from django.db.backends.base.base import BaseDatabaseWrapper
 
-from .._branch import driver_hooks
-from .._branch.guard import guard_of, late_work
-from .._branch.patching import set_attribute, wrap_method
-from .._drivers.base import Driver
-from .._drivers.detection import driver_of
-from .._drivers.exemption import is_exempt
-from .._drivers.postgresql import Psycopg
-from .._drivers.session_state import state_of
-from .._transport.io import finish
-from .._values import private
-from ..errors import InvalidArgument
+from ..._branch.guard import guard_of, late_work
+from ..._branch.interception import driver_hooks
+from ..._branch.patching import set_attribute, wrap_method
+from ..._drivers.base import Driver
+from ..._drivers.detection import driver_of
+from ..._drivers.exemption import is_exempt
+from ..._drivers.postgresql import Psycopg
+from ..._drivers.session_state import state_of
+from ..._transport.io import finish
+from ..._values import private
+from ...errors import InvalidArgument
 
 _LIBRARIES = ("psycopg.", "psycopg_pool.", "django.db.", "assent.")
 # psycopg's connections, by id() of their PGconn.

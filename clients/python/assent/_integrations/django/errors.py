@@ -4,8 +4,8 @@ from typing import Any, Iterable, Tuple, Type
 
 from django import db
 
-from .._drivers.database_errors import database_cause
-from ..errors import Aborted, Error
+from ..._drivers.database_errors import database_cause
+from ...errors import Aborted, Error
 
 
 @functools.cache

@@ -1,10 +1,10 @@
 """Lets a join finish its branches on Django's databases, while its thread serves other requests."""
 from typing import Any, Optional
 
-from .._drivers.detection import behind_proxies
-from .._drivers.loan import Loan, StandIn
-from .._transaction.unit import Unit
-from .django_spares import Spare, Spares, close
+from ..._drivers.detection import behind_proxies
+from ..._drivers.loan import Loan, StandIn
+from ..._transaction.unit import Unit
+from .spares import Spare, Spares, close
 
 _POOL_WAIT = 0.05  # Seconds. The users of the pool may be waiting for the branch's locks.
 

@@ -5,16 +5,16 @@ from typing import Any, Callable, Iterator, List, NoReturn, Optional, Sized
 from django import db
 from django.db.transaction import TransactionManagementError
 
-from .._branch.member import Member
-from .._drivers.local import (is_interruption, new_local_name, unknown_outcome, xa_commit, xa_id,
-                              xa_rollback)
-from .._drivers.screening import why_not_serializable
-from .._transaction.unit import Unit
-from .._transport.io import finish
-from ..errors import Aborted
-from ..outcome import Abort, AbortCause
-from .django_errors import as_django_error
-from .django_loans import loan_of
+from ..._branch.member import Member
+from ..._drivers.local import (is_interruption, new_local_name, unknown_outcome, xa_commit, xa_id,
+                               xa_rollback)
+from ..._drivers.screening import why_not_serializable
+from ..._transaction.unit import Unit
+from ..._transport.io import finish
+from ...errors import Aborted
+from ...outcome import Abort, AbortCause
+from .errors import as_django_error
+from .loans import loan_of
 
 # What Django's connect() and close() reset.
 _BLOCK_STATE = ("autocommit", "in_atomic_block", "savepoint_ids", "atomic_blocks", "needs_rollback",

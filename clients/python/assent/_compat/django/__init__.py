@@ -1,0 +1,1 @@
+"""Transactions on Django's own backends."""

@@ -1,0 +1,1 @@
+"""Registered engines, and Sessions and Connections that are passed to a transaction."""

@@ -1,0 +1,1 @@
+"""Scopes on Assent's Django backends."""

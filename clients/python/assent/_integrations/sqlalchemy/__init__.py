@@ -1,0 +1,1 @@
+"""Scopes on the sessions of assent.sqlalchemy.session_class."""
