@@ -28,7 +28,10 @@ def late_work(resource: str) -> InvalidArgument:
 
 
 class Guard:
-    """Lasts for one branch. The methods of the driver report to it (see interception/)."""
+    """Lasts for one branch. The framework that owns the connection reports to it. If the guard
+    `intercepts`, the methods of the driver do (see interception/)."""
+
+    intercepts = False
 
     def __init__(self, resource: str, driver: Driver) -> None:
         self.resource = resource

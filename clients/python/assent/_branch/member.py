@@ -5,7 +5,7 @@ from typing import Any, AsyncContextManager, Hashable, List, Optional, Sequence
 
 from google.protobuf.message import Message
 
-from .._drivers.base import Driver, Status
+from .._drivers.base import Status
 from .._drivers.database_errors import Diagnosis, branch_failure, from_driver
 from .._drivers.local import Ends, LocalTransaction, local_transaction
 from .._generated.database_errors import Condition, Phase
@@ -15,6 +15,7 @@ from .._values.log import log
 from ..errors import Aborted, InvalidArgument
 from ..outcome import BranchCause
 from ..v1 import common_pb2
+from .guard import Guard
 from .own_branch import OwnBranch, State
 
 _NAMES_ERRORS = ("1142", "1146")  # Access is denied; the table does not exist.
@@ -25,12 +26,11 @@ _NAMES_REMEDY = ("run `assentctl doctor`, and give the application's user INSERT
 class Member(OwnBranch):
     _transaction: LocalTransaction  # Set by take().
 
-    def __init__(self, io: Io, resource: str, driver: Driver, finisher: common_pb2.Finisher,
-                 client: Hashable, guarded: bool, ends: Optional[Ends] = None) -> None:
-        """`guarded`: the application has passed the connection in, so the driver is intercepted.
-        Otherwise a framework owns the connection, and nothing is intercepted."""
-        super().__init__(io, resource, driver, finisher, client)
-        self.guarded = guarded
+    def __init__(self, io: Io, guard: Guard, finisher: common_pb2.Finisher, client: Hashable,
+                 ends: Optional[Ends] = None) -> None:
+        """`guard` intercepts the driver if the application has passed the connection in. Otherwise
+        a framework owns the connection."""
+        super().__init__(io, guard, finisher, client)
         self.restarted = False  # SQL text has ended the local transaction.
         self._ends = ends
         self._promotion: Any = None  # The RegisteredBranch or EnlistReply, until it is applied.
@@ -42,11 +42,11 @@ class Member(OwnBranch):
         return self._starting
 
     async def take(self) -> None:
-        if self.guarded:
+        if self.guard.intercepts:
             await super().take()
         self._transaction = local_transaction(self._io, self.driver, self.resource, self._ends)
         self.state = State.TAKEN
-        if not self.guarded and self.driver.status() in (Status.OPEN, Status.FAILED):
+        if not self.guard.intercepts and self.driver.status() in (Status.OPEN, Status.FAILED):
             self._mark_local()
 
     async def adopt(self, local_name: str) -> None:
@@ -248,7 +248,7 @@ class Member(OwnBranch):
     async def abandon(self) -> None:
         async with self._starting:
             if self.local and self.state is State.WORKING and await self._stop_statements():
-                self.escaped |= self.guarded and self.driver.status() is Status.IDLE
+                self.escaped |= self.guard.intercepts and self.driver.status() is Status.IDLE
                 await self._roll_back_alone()
         await super().abandon()
 
@@ -265,7 +265,7 @@ class Member(OwnBranch):
             await self._give_back(None)
 
     async def _release_connection(self) -> None:
-        if self.guarded:
+        if self.guard.intercepts:
             await super()._release_connection()
         elif self.used and not self.local:
             await self._transaction.settle()

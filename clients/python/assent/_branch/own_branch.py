@@ -18,9 +18,7 @@ from .._values.log import log
 from ..errors import Aborted, InvalidArgument
 from ..outcome import Abort, AbortCause, BranchCause
 from ..v1 import common_pb2
-from . import threads
 from .guard import Guard
-from .interception import driver_hooks, pools
 from .legacy_steps import legacy_steps
 from .own_vote import OwnVote
 
@@ -49,15 +47,15 @@ class State(enum.Enum):
 class OwnBranch:
     """Used by one thread at a time, as its connection is."""
 
-    def __init__(self, io: Io, resource: str, driver: Driver, finisher: common_pb2.Finisher,
+    def __init__(self, io: Io, guard: Guard, finisher: common_pb2.Finisher,
                  client: Hashable) -> None:
-        self.resource = resource
-        self.driver = driver
-        self.guard = Guard(resource, driver)
+        self.resource = guard.resource
+        self.driver = guard.driver
+        self.guard = guard
         self.gid = ""
         self.held = common_pb2.AppHeld(finisher=finisher)
         self.state = State.NEW
-        self.vote = OwnVote(driver.session, (client, resource))
+        self.vote = OwnVote(self.driver.session, (client, self.resource))
         self.used = False  # The branch was begun on the connection, or that was tried.
         self.local = False  # Its transaction has begun, and is not a branch (see member.py).
         self.discarded = False  # The connection was closed instead of being given back.
@@ -72,9 +70,6 @@ class OwnBranch:
         self._xa_checks: List[str] = []
 
     async def take(self) -> None:
-        driver_hooks.install_hooks(self.driver.package)
-        threads.install_hooks()
-        pools.install_hooks()
         async with self._starting:
             self.guard.attach()
             try:
@@ -396,7 +391,7 @@ class OwnBranch:
 
     async def continue_on(self, driver: Driver) -> "OwnBranch":
         """The same prepared branch on another connection, if it is not tied to its session."""
-        other = OwnBranch(self._io, self.resource, driver, self.held.finisher, None)
+        other = OwnBranch(self._io, Guard(self.resource, driver), self.held.finisher, None)
         await driver.hold(self._io)
         other.gid, other._steps, other.state = self.gid, self._steps, State.PREPARED
         return other

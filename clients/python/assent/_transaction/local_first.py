@@ -5,6 +5,7 @@ from dataclasses import replace
 from typing import Any, List, Optional
 
 from .._branch import scope
+from .._branch.interception.guard import InterceptingGuard
 from .._branch.member import Member
 from .._branch.own_branch import OwnBranch, State
 from .._drivers.base import Driver
@@ -55,8 +56,8 @@ class LocalFirstCore(TransactionCore):
     def _new_branch(self, resource: str, driver: Driver) -> OwnBranch:
         if not (self.local and supports_local(driver)):
             return super()._new_branch(resource, driver)
-        return Member(self.shared.io, resource, driver, self.finisher,
-                      self.shared.attendance.client, guarded=True)
+        return Member(self.shared.io, InterceptingGuard(resource, driver), self.finisher,
+                      self.shared.attendance.client)
 
     async def enlist(self, resource: str, connection: Any, role: str = "") -> None:
         if role and not self.shared.test_mode:  # Only an agent can check it.
@@ -97,7 +98,7 @@ class LocalFirstCore(TransactionCore):
         self._check_deadline()
         members = self._local_members()
         for member in members:
-            if member.guarded:
+            if member.guard.intercepts:
                 member.guard.pause(functools.partial(self._wake, member))
                 await member.wait_until_idle(self.shared.patience.commit)
         with self.shared.promotions.admit():

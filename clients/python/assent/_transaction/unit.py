@@ -10,6 +10,8 @@ from typing import (Any, AsyncIterator, Callable, ClassVar, Dict, Iterator, List
                     Protocol, Set)
 
 from .._branch import scope, stragglers
+from .._branch.guard import Guard
+from .._branch.interception.guard import InterceptingGuard
 from .._branch.member import Member
 from .._branch.own_branch import OwnBranch, State, each, prepare_all
 from .._branch.patching import restore_wrappers
@@ -206,8 +208,8 @@ class Unit(scope.Scope):
                 raise InvalidArgument(f"{resource}: the connection is already part of the "
                                       "transaction", gtrid=self.gtrid)
             driver.managed, driver.loan = True, loan
-            member = Member(self.shared.io, resource, driver, self.finisher,
-                            self.shared.attendance.client, guarded=False, ends=ends)
+            member = Member(self.shared.io, Guard(resource, driver), self.finisher,
+                            self.shared.attendance.client, ends)
             await (member.adopt(local_name) if local_name else member.take())
             self.own.append(member)
             await self._activate(member)
@@ -224,7 +226,7 @@ class Unit(scope.Scope):
         return False
 
     def _new_branch(self, resource: str, driver: Driver) -> OwnBranch:
-        return OwnBranch(self.shared.io, resource, driver, self.finisher,
+        return OwnBranch(self.shared.io, InterceptingGuard(resource, driver), self.finisher,
                          self.shared.attendance.client)
 
     async def _take_given(self, may_enlist: bool) -> bool:
