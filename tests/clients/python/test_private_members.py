@@ -32,10 +32,10 @@ def test_no_other_module_uses_a_foreign_private_member() -> None:
 
 
 def test_no_other_module_identifies_the_functions_of_a_library() -> None:
-    # scope.py compares only public names: those of packages and of the context manager protocol.
+    # call_stack.py compares only the public names of packages and of the context manager protocol.
     assert {path.name for path in Path(assent.__file__).parent.rglob("*.py")
             if re.search(r"\.f_(code|globals|locals)", path.read_text("utf-8"))
-            } == {"private.py", "scope.py"}
+            } == {"private.py", "call_stack.py"}
 
 
 def test_version_without_a_member_is_refused_by_name(monkeypatch: Any) -> None:

@@ -1,13 +1,11 @@
 """Tracks which transaction the running code belongs to. Tasks inherit it from their creator, which
 is how work that outlives its transaction is recognized."""
 import asyncio
-import inspect
 import threading
 import weakref
 from abc import ABC, abstractmethod
 from contextlib import contextmanager
 from contextvars import ContextVar
-from types import FrameType
 from typing import Any, Container, ContextManager, Iterator, List, Optional, Set, Tuple
 
 from .._values import private
@@ -75,27 +73,6 @@ def tasks_beside(owner: object) -> "weakref.WeakSet[object]":
     """The unfinished tasks of the owner's event loop, without the owner."""
     tasks = asyncio.all_tasks(owner.get_loop()) if isinstance(owner, asyncio.Task) else ()
     return weakref.WeakSet(task for task in tasks if task is not owner)
-
-
-def ends_with_call() -> bool:
-    """Whether the running task or job only enters a block, whose body runs in another context."""
-    running = caller()
-    outermost = None
-    if isinstance(running, asyncio.Task):
-        outermost = getattr(running.get_coro(), "cr_frame", None)
-    else:
-        frame = inspect.currentframe()
-        while frame is not None:
-            if _package(frame) not in ("threading", "concurrent", "anyio") and (
-                    frame.f_globals.get("__name__") != "assent._branch.threads"):
-                outermost = frame
-            frame = frame.f_back
-    return (outermost is not None and _package(outermost) in ("contextlib", "assent") and
-            outermost.f_code.co_name in ("begin", "__enter__", "__aenter__"))
-
-
-def _package(frame: FrameType) -> str:
-    return str(frame.f_globals.get("__name__")).partition(".")[0]
 
 
 def is_detached() -> bool:

@@ -1,4 +1,6 @@
-"""Gives Assent's errors the types that SQLAlchemy's applications catch."""
+"""Gives Assent's errors the types that SQLAlchemy's applications catch.
+
+Pickled errors name a function of this module, so the module must keep its path."""
 import functools
 from contextlib import contextmanager
 from typing import Any, Iterator, Sequence

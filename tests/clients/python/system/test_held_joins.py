@@ -19,6 +19,7 @@ import pymysql
 import sqlalchemy as sa
 import test_django
 from alchemy_setup import post
+from assent._compat.sqlalchemy.registered import _resources as registered_engines
 from cluster import HANG_TIMEOUT, wait_until
 from connect import PATIENCE
 from django.db import InterfaceError, close_old_connections, connections
@@ -310,7 +311,7 @@ class Registered(Shared.Alchemy):
 
     def setUp(self) -> None:
         super().setUp()
-        self.addCleanup(assent.sqlalchemy._resources.clear)
+        self.addCleanup(registered_engines.clear)
         self.use(self.engines(plugin=False))
 
     def use(self, engines: Dict[str, Any]) -> None:

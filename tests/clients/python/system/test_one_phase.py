@@ -19,6 +19,7 @@ import psycopg2
 import pymysql
 import sqlalchemy as sa
 import test_django
+from assent._compat.sqlalchemy.registered import _resources as registered_engines
 from cluster import HANG_TIMEOUT
 from django.db import connections, transaction
 from entries import execute, insert, require
@@ -390,7 +391,7 @@ class Sqlalchemy(Shared.OnePhase):
     work = "begin savepoint insert savepoint"
 
     def connect(self) -> None:
-        self.addCleanup(assent.sqlalchemy._resources.clear)
+        self.addCleanup(registered_engines.clear)
         urls = {"bank_pg": self.pg_url.replace("://", "+psycopg2://"),
                 "bank_my": f"mysql+pymysql://root@127.0.0.1:{self.my_tap.port}/bank"}
         self.engines = {name: sa.create_engine(url, future=True) for name, url in urls.items()}

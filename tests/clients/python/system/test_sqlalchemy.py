@@ -10,6 +10,7 @@ from typing import Any, Dict, Iterator, List
 import assent
 import assent.sqlalchemy
 import sqlalchemy as sa
+from assent._compat.sqlalchemy.registered import _resources as registered_engines
 from cluster import HANG_TIMEOUT
 from connect import async_client
 from entries import SESSION_ID, EntriesTest, execute, insert, require, sample, wait_for_checkins
@@ -47,7 +48,7 @@ class WithEngines(EntriesTest):
     @classmethod
     def tearDownClass(cls) -> None:
         # Registration lasts for the process, and would refuse the engines of other tests.
-        assent.sqlalchemy._resources.clear()
+        registered_engines.clear()
 
 
 class Isolation(WithEngines):

@@ -14,6 +14,7 @@ import assent
 import assent.sqlalchemy
 import sqlalchemy as sa
 from alchemy_setup import DRIVERS, Order, SessionsTest, Stock
+from assent._compat.sqlalchemy.registered import _resources as registered_engines
 from assent.sqlalchemy import headers, session_class, transaction
 from entries import SESSION_ID, execute, insert, require, sample
 from sqlalchemy import event, exc, orm
@@ -321,7 +322,7 @@ class Promotion(SessionsTest):
     def test_beside_registered_engines(self) -> None:
         registered = sa.create_engine(self.url("psycopg"), poolclass=sa.NullPool)
         assent.sqlalchemy.register(registered, "bank_pg")
-        self.addCleanup(assent.sqlalchemy._resources.clear)
+        self.addCleanup(registered_engines.clear)
         with orm.Session(registered) as other, self.sessions().begin() as session:
             other.add(Order(v="not committed"))
             session.add_all([Order(v="a"), Stock(v="a")])
