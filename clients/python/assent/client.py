@@ -111,7 +111,8 @@ class Transaction(Handle):
 
     @operation
     def enlist(self, resource: str, connection: Any, *, role: str = "") -> None:
-        """Enlists a connection that was not passed to Client.transaction.
+        """Enlists a connection that was not passed to Client.transaction. See `connections` there
+        for the kinds that are superseded.
 
         role: the connection's PostgreSQL role, if it differs from the agent's. The agent then
             checks that it could finish the branch."""
@@ -227,7 +228,9 @@ class Client:
         timeout: seconds until it is rolled back unless commit was called. 0: the default, 60.
         protocol: "3pc" lets a majority of the agents decide, even without a coordinator.
             It excludes `connections`. "parallel" is deprecated, and runs two phases.
-        connections: your own connections to enlist, by resource.
+        connections: your own connections to enlist, by resource. Passing a connection of Django's
+            own backends, or a SQLAlchemy Session or Connection, is superseded by the backends of
+            assent.django and by assent.sqlalchemy.session_class.
         resources: resources to register at once, saving a round trip each. All must then be used.
         wait_applied: if False, commit returns once the decision is durable.
         traceparent: the W3C Trace Context header of the parent span.

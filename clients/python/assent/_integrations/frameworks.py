@@ -1,5 +1,5 @@
 """Finds the framework that manages a connection. A framework is imported only if the application
-has imported it."""
+has imported it, and the compatibility layer only for a connection that no scope claims."""
 import functools
 import sys
 from typing import Any, Callable

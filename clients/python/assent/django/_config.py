@@ -30,14 +30,6 @@ def is_test_mode() -> bool:
     return client()._shared.test_mode
 
 
-def may_use_released_engines() -> bool:
-    """Decides without loading a backend, because a backend imports this package."""
-    if not settings.configured:
-        return True
-    return not getattr(settings, "ASSENT", {}).get("TEST_MODE") and not any(
-        one.get("ENGINE", "").startswith("assent.") for one in settings.DATABASES.values())
-
-
 def uses_scopes(wrappers: Iterable[Any]) -> bool:
     """Whether these databases have Assent's backend, or need none because this is a test."""
     if is_test_mode():

@@ -17,10 +17,10 @@ from .._transport.io import finish
 from .._values import private
 from .._values.options import truncated
 from ..errors import Aborted
+from . import _own_backends
 from ._checks import check_with_middleware
 from ._config import databases, is_test_mode, uses_scopes
-from ._requests import (BackendBlocks, ReleasedBlocks, SavepointBlocks, TestModeBlocks, ViewBlocks,
-                        fail)
+from ._requests import BackendBlocks, SavepointBlocks, TestModeBlocks, ViewBlocks, fail
 from ._transactions import join
 
 
@@ -102,8 +102,10 @@ class Middleware:
             view.blocks.unit = view.unit
         elif is_test_mode():
             view.blocks = TestModeBlocks(*arguments)
+        elif scoped:
+            view.blocks = BackendBlocks(*arguments)
         else:
-            view.blocks = (BackendBlocks if scoped else ReleasedBlocks)(*arguments)
+            view.blocks = _own_backends.load().RequestBlocks(*arguments)
         view.blocks.watch()
 
     def process_template_response(self, request: Any, response: Any) -> Any:

@@ -15,10 +15,11 @@ from .._integrations.django.scope import BackendScope, TestScope, require_autoco
 from .._integrations.django.write_guard import RESOURCE
 from .._transaction.unit import Unit
 from ._config import client
-from ._transactions import OutermostScope, atomic
+from ._transactions import OutermostScope
 
 
-def _wrap(stack: ExitStack, database: Any, method: str, around: Callable[..., Any]) -> None:
+def wrap_on_instance(stack: ExitStack, database: Any, method: str,
+                     around: Callable[..., Any]) -> None:
     """Replaces a public method of one database object until the stack closes."""
     setattr(database, method, functools.partial(around, getattr(database, method)))
     stack.callback(vars(database).pop, method, None)
@@ -98,11 +99,11 @@ class SavepointBlocks(ViewBlocks):
     def watch(self) -> None:
         for database in filter(self._sets_savepoint, self._databases):
             depth = len(database.savepoint_ids)
-            _wrap(self._stack, database, "savepoint_rollback",
-                  functools.partial(self._roll_back, database, depth))
+            wrap_on_instance(self._stack, database, "savepoint_rollback",
+                             functools.partial(self._roll_back, database, depth))
             if database is self._databases[0]:
-                _wrap(self._stack, database, "savepoint_commit",
-                      functools.partial(self._release, depth))
+                wrap_on_instance(self._stack, database, "savepoint_commit",
+                                 functools.partial(self._release, depth))
 
     def _sets_savepoint(self, database: Any) -> bool:
         return True
@@ -138,13 +139,13 @@ class SavepointBlocks(ViewBlocks):
         self._expected &= not self._exact
 
 
-class _SurroundedBlocks(SavepointBlocks):
+class SurroundedBlocks(SavepointBlocks):
     """The request has a transaction of its own, which ends with the outermost block."""
 
     def watch(self) -> None:
         super().watch()
         self._transaction = self._stack.enter_context(ExitStack())
-        _wrap(self._stack, self._databases[0], "set_autocommit", self._set_autocommit)
+        wrap_on_instance(self._stack, self._databases[0], "set_autocommit", self._set_autocommit)
 
     @abstractmethod
     def _set_autocommit(self, original: Any, autocommit: bool, **by_atomic: bool) -> None: ...
@@ -160,49 +161,16 @@ class _SurroundedBlocks(SavepointBlocks):
                 unit.public.rollback()  # As without Assent, the view's response is sent.
 
 
-class ReleasedBlocks(_SurroundedBlocks):
-    """With Django's own backends, the transaction covers all databases that have a resource."""
-
-    def watch(self) -> None:
-        require_autocommit(self._databases[0])  # atomic() checks the others.
-        super().watch()
-        _wrap(self._stack, self._databases[0], "get_autocommit", self._get_autocommit)
-
-    def _closed(self) -> bool:
-        """A block's calls at its start and end must not open a database that it does not use."""
-        database = self._databases[0]
-        return bool(not database.in_atomic_block and database.connection is None and
-                    database.settings_dict["AUTOCOMMIT"])
-
-    def _get_autocommit(self, original: Any) -> Any:
-        return self._closed() or original()
-
-    def _set_autocommit(self, original: Any, autocommit: bool, **by_atomic: bool) -> None:
-        if autocommit and self._closed():
-            return
-        if not (any(by_atomic.values()) and self._expected and self.unit is None):
-            original(autocommit, **by_atomic)
-            return
-        self._rolled_back, self._outer_error = False, sys.exc_info()[1]
-        self.unit = self._transaction.enter_context(atomic(**self._options))._core
-        database = self._databases[0]
-        try:
-            database.savepoint_ids.append(database.savepoint())  # The block releases it at its end.
-        except BaseException:
-            self._block_has_ended()
-            raise
-
-
-class TestModeBlocks(_SurroundedBlocks):
+class TestModeBlocks(SurroundedBlocks):
     """Django commits the blocks itself, and sends the same statements as without Assent."""
 
     def watch(self) -> None:
         super().watch()
         outermost = self._databases[0]
-        _wrap(self._stack, outermost, "rollback", self._roll_back_outermost)
+        wrap_on_instance(self._stack, outermost, "rollback", self._roll_back_outermost)
         if self._sets_savepoint(outermost):
-            _wrap(self._stack, outermost, "savepoint",
-                  functools.partial(self._savepoint, len(outermost.savepoint_ids)))
+            wrap_on_instance(self._stack, outermost, "savepoint",
+                             functools.partial(self._savepoint, len(outermost.savepoint_ids)))
 
     def _sets_savepoint(self, database: Any) -> bool:
         return bool(database.in_atomic_block)  # As in a TestCase.

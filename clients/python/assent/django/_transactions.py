@@ -1,6 +1,5 @@
 """Transactions and joins over Django's connections."""
 import functools
-import importlib
 import inspect
 from contextlib import ExitStack, contextmanager
 from typing import (Any, Callable, Container, Dict, Iterator, List, Optional, TypeVar, cast,
@@ -22,20 +21,11 @@ from .._values import private
 from ..client import Transaction
 from ..context import Carrier
 from ..errors import Aborted, InvalidArgument, OutcomeUnknown
-from ._config import (Aliases, client, databases, is_test_mode, may_use_released_engines, resources,
-                      uses_scopes)
+from . import _own_backends
+from ._config import Aliases, client, databases, is_test_mode, resources, uses_scopes
 
 T = TypeVar("T")
 Function = TypeVar("Function", bound=Callable[..., Any])
-
-
-@functools.cache
-def _guard_released_engines() -> None:
-    importlib.import_module(".._compat.django.escapes", __package__)
-
-
-if may_use_released_engines():
-    _guard_released_engines()  # Before a connection is opened.
 
 
 @contextmanager
@@ -68,16 +58,8 @@ def end_if_marked(tx: Transaction) -> None:
 
 def _idle_databases(using: Aliases) -> Dict[str, Any]:
     found = databases(using)
-    if uses_scopes(found.values()):
-        return found
-    _guard_released_engines()
-    for database in found.values():
-        if database.in_atomic_block:
-            raise InvalidArgument(
-                f"the database {database.alias!r} is already in an atomic block: make the Assent "
-                "transaction the outermost one. With ATOMIC_REQUESTS, install "
-                "assent.django.Middleware, or decorate the view with assent.django.atomic. In a "
-                "TestCase, set ASSENT['TEST_MODE']")
+    if not uses_scopes(found.values()):
+        _own_backends.load().require_idle(found)
     return found
 
 
@@ -104,7 +86,8 @@ def _block(using: Aliases, options: Dict[str, Any]) -> Iterator[Transaction]:
             raise InvalidArgument("Django can't take part in a transaction of AsyncClient: use "
                                   "assent.django.Middleware, also under ASGI")
         found = databases(using)
-    with (_savepoints if uses_scopes(found.values()) else _inner_block)(unit, found):
+    inner = _savepoints if uses_scopes(found.values()) else _own_backends.load().inner_block
+    with inner(unit, found):
         yield unit.public
 
 
@@ -132,17 +115,6 @@ def _savepoints(unit: Unit, found: Dict[str, Any]) -> Iterator[None]:
         if undone and (unit.exported or not unit.agent_work.empty):
             unit.fail(aborted("an inner block was rolled back, but a savepoint can't undo the work "
                               "of another service or of an agent"))
-
-
-@contextmanager
-def _inner_block(unit: Unit, found: Dict[str, Any]) -> Iterator[None]:
-    """With Django's own backends, any failure aborts everything."""
-    from .._compat.django.binding import is_enlisted
-    with unit.working():
-        missing = [one.alias for one in found.values() if not is_enlisted(one)]
-        for resource, database in _idle_databases(missing).items():
-            unit.public.enlist(resource, database)
-        yield
 
 
 class _PendingTransaction(Transaction):

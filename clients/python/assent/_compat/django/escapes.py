@@ -1,5 +1,4 @@
-"""With Django's own backends: refuses writes that would not be part of the running transaction.
-Importing this module wraps methods of Django and of the standard library."""
+"""With Django's own backends: refuses writes that would not be part of the running transaction."""
 from typing import Any
 
 from django.db.backends.utils import CursorWrapper
@@ -35,6 +34,7 @@ def _refuse_escape(original: Any, cursor: Any, sql: Any, *args: Any, **kwargs: A
                       f"transaction: {remedy}")
 
 
-threads.install_hooks()
-for _name in ("execute", "executemany", "callproc"):
-    wrap_method(CursorWrapper, _name, _refuse_escape)
+def install_hooks() -> None:
+    threads.install_hooks()
+    for name in ("execute", "executemany", "callproc"):
+        wrap_method(CursorWrapper, name, _refuse_escape)
