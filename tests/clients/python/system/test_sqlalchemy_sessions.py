@@ -123,6 +123,15 @@ class WithoutServers(SessionsTest):
         self.assertEqual(last_request("c", cls(engine)), "rollback")
         self.assert_kept("", "a b c")
 
+    def test_error_pickled_by_the_released_client(self) -> None:
+        """A task queue may pass it between processes of different versions."""
+        pickled = (b"cassent._integrations.alchemy_errors\n_also_operational\n"
+                   b"(cassent\nAborted\n(Vaborted\ntRtR.")
+        error = pickle.loads(pickled)
+        self.assertIsInstance(error, assent.Aborted)
+        self.assertIsInstance(error, exc.OperationalError)
+        self.assertEqual(pickle.dumps(error, 0).split()[:2], pickled.split()[:2])
+
     def test_failed_promotion_keeps_nothing_even_if_caught(self) -> None:
         def body(session: Any) -> None:
             for first, second in ((Order, Stock), (Stock, Order)):
