@@ -3,7 +3,7 @@ Object.defineProperty(exports, "__esModule", { value: true });
 exports.BatchCall = void 0;
 // A whole transaction in one call to the coordinator.
 const grpc_js_1 = require("@grpc/grpc-js");
-const fate_js_1 = require("../branch/fate.js");
+const shared_state_js_1 = require("../branch/shared-state.js");
 const messages_js_1 = require("../generated/messages.js");
 const begin_calls_js_1 = require("../transaction/begin-calls.js");
 const begin_options_js_1 = require("../transaction/begin-options.js");
@@ -40,11 +40,11 @@ async function toMessage({ kinds, dates }, statement) {
 /** Its cause is the error that `tx.execute` would throw. */
 function abortOf({ gtrid, failedStatement }, abort) {
     if (failedStatement === undefined)
-        return (0, fate_js_1.toldAbort)(gtrid, abort);
+        return (0, shared_state_js_1.toldAbort)(gtrid, abort);
     const place = { gtrid, resource: abort.resource };
     const cause = abort.reason === 'CLIENT_ROLLBACK' ? new errors_js_1.AssentError('UNEXPECTED_ROW_COUNT', abort.message, place) :
         (0, work_failure_js_1.readRefusal)({ ...abort, cause: abort.branchCause, branchDoomed: true }, place).error;
-    return Object.assign((0, fate_js_1.toldAbort)(gtrid, abort, cause), { failedStatement });
+    return Object.assign((0, shared_state_js_1.toldAbort)(gtrid, abort, cause), { failedStatement });
 }
 class BatchCall {
     links;

@@ -1,6 +1,6 @@
 import { type Column, type ResultSet, type Row, type StatementResult } from '../generated/messages.js';
 import { type Isolation } from '../values/options.js';
-import type { Fate } from './fate.js';
+import type { Fate } from './shared-state.js';
 import type { Links } from './links.js';
 /** Options of the transaction's branch in one database. */
 export interface BranchOptions {

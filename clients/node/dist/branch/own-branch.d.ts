@@ -5,7 +5,7 @@ import type { OutcomeWord } from '../values/outcome.js';
 import type { Signal } from '../values/signal.js';
 import { type Registered } from './branch-sql.js';
 import { type Held } from './connections.js';
-import type { Fate } from './fate.js';
+import type { Fate } from './shared-state.js';
 import { Guard } from './guards/guard.js';
 import { type Modes } from './guards/sql.js';
 import { OwnVote } from './own-vote.js';

@@ -1,4 +1,4 @@
-import type { Fate } from '../branch/fate.js';
+import type { Fate } from '../branch/shared-state.js';
 import type { Links } from '../branch/links.js';
 import { type AwaitJoinReply } from '../generated/messages.js';
 import { type OutcomeSource } from '../values/scope.js';

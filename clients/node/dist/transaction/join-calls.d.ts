@@ -1,4 +1,4 @@
-import type { Fate } from '../branch/fate.js';
+import type { Fate } from '../branch/shared-state.js';
 import type { Links } from '../branch/links.js';
 import { type AwaitJoinReply, type FinishJoinReply, type FinishJoinRequest, type StartJoinReply, type StartJoinRequest } from '../generated/messages.js';
 import type { Answer } from '../transport/coordinators.js';

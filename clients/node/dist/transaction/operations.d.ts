@@ -1,4 +1,4 @@
-import type { Fate } from '../branch/fate.js';
+import type { Fate } from '../branch/shared-state.js';
 export declare class Operations {
     #private;
     readonly fate: Fate;

@@ -1,4 +1,4 @@
-import { Fate } from '../branch/fate.js';
+import { Fate } from '../branch/shared-state.js';
 import type { Outcome } from '../values/outcome.js';
 import type { Obtained } from './begin-calls.js';
 export declare class State extends Fate {

@@ -1,4 +1,4 @@
-import type { Fate } from '../branch/fate.js';
+import type { Fate } from '../branch/shared-state.js';
 import type { Links } from '../branch/links.js';
 import { type GetReply, type GetRequest } from '../generated/messages.js';
 import { type Outcome } from '../values/outcome.js';

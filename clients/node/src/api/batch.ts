@@ -1,6 +1,6 @@
 // A whole transaction in one call to the coordinator.
 import {status} from '@grpc/grpc-js';
-import {toldAbort} from '../branch/fate.js';
+import {toldAbort} from '../branch/shared-state.js';
 import type {Links} from '../branch/links.js';
 import {Batch, Commit, type BatchReply, type BatchRequest, type BatchStatement as StatementMessage}
   from '../generated/messages.js';

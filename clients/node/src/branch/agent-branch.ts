@@ -12,7 +12,7 @@ import {checkIsolation, checkOptions, type Isolation, type OptionTypes} from '..
 import {needKind, toValues} from '../values/parameters.js';
 import {Interrupted} from '../values/time.js';
 import type {Draft, Method} from '../wire/codec.js';
-import type {Fate} from './fate.js';
+import type {Fate} from './shared-state.js';
 import type {Links} from './links.js';
 
 /** Options of the transaction's branch in one database. */

@@ -15,7 +15,7 @@ import {clearTimeout, performance, setTimeout} from '../values/timers.js';
 import {warn} from '../values/warnings.js';
 import {BranchSql, type Registered} from './branch-sql.js';
 import {alreadyInTransaction, type Held} from './connections.js';
-import type {Fate} from './fate.js';
+import type {Fate} from './shared-state.js';
 import {Guard} from './guards/guard.js';
 import {isolationIn, type Modes} from './guards/sql.js';
 import {asCompound, fillIn, isInterruption, localTransaction} from './local-sql.js';

@@ -1,5 +1,5 @@
 // Functions that run after the global commit.
-import type {Fate} from '../branch/fate.js';
+import type {Fate} from '../branch/shared-state.js';
 import type {Links} from '../branch/links.js';
 import {Get, type AwaitJoinReply, type GetReply} from '../generated/messages.js';
 import {heuristicOutcome} from '../values/errors.js';

@@ -1,7 +1,7 @@
 // The calls of a join. The coordinator commits a transaction only if all its started joins have finished.
 import {randomUUID} from 'node:crypto';
 import {status} from '@grpc/grpc-js';
-import type {Fate} from '../branch/fate.js';
+import type {Fate} from '../branch/shared-state.js';
 import type {Links} from '../branch/links.js';
 import {isRetryable} from '../generated/database-errors.js';
 import {AwaitJoin, FinishJoin, Get, StartJoin, type AwaitJoinReply, type FinishJoinReply, type FinishJoinRequest,

@@ -1,5 +1,5 @@
 // Tracks the calls of a transaction's methods, so that one that failed or is still running prevents the commit.
-import type {Fate} from '../branch/fate.js';
+import type {Fate} from '../branch/shared-state.js';
 import {AssentError, isAccessDenied, StatementError} from '../values/errors.js';
 import {ignore} from '../values/patch.js';
 

@@ -1,5 +1,5 @@
 // The state of a transaction in this process: how it was begun, and how far its commit has come.
-import {Fate} from '../branch/fate.js';
+import {Fate} from '../branch/shared-state.js';
 import type {Outcome} from '../values/outcome.js';
 import type {Obtained} from './begin-calls.js';
 

@@ -1,5 +1,5 @@
 // A prepared branch that is gone may have been committed by its agent, or rolled back by anyone. The agent finds out.
-import type {Fate} from '../branch/fate.js';
+import type {Fate} from '../branch/shared-state.js';
 import type {Links} from '../branch/links.js';
 import {Get, type BranchState, type GetReply, type GetRequest} from '../generated/messages.js';
 import {isSettled, readTransaction, unknownBecause, type Outcome} from '../values/outcome.js';

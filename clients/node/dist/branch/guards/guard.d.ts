@@ -1,7 +1,7 @@
 import type { Borrower } from '../../drivers/borrower.js';
 import { AssentError } from '../../values/errors.js';
 import type { LocalCall } from '../../values/scope.js';
-import type { Fate } from '../fate.js';
+import type { Fate } from '../shared-state.js';
 import { type BranchSession } from './local-transactions.js';
 export declare class Guard {
     #private;

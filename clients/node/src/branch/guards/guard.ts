@@ -6,7 +6,7 @@ import {ignore} from '../../values/patch.js';
 import type {LocalCall} from '../../values/scope.js';
 import {finishesWithin} from '../../values/time.js';
 import {clearTimeout, nextTick, setTimeout} from '../../values/timers.js';
-import type {Fate} from '../fate.js';
+import type {Fate} from '../shared-state.js';
 import {Checkouts} from './checkouts.js';
 import {LocalTransactions, type BranchSession} from './local-transactions.js';
 import {PRISMA_REFUSED, PrismaCheckouts} from './prisma.js';
