@@ -103,8 +103,8 @@ class BatchCall {
                 this.#lost = true;
                 resolveBy ??= new time_js_1.Deadline(request.clientKey ? commitForMs : 0);
             }
-            const passes = !hadNoEffect(failure) || failure.reason === 'KEY_IN_USE' || (0, failure_js_1.mayBeginAgain)(failure);
-            return passes && !isTooLarge(failure) && (resolveBy ?? beginBy).left > 0;
+            const transient = !hadNoEffect(failure) || failure.reason === 'KEY_IN_USE' || (0, failure_js_1.mayBeginAgain)(failure);
+            return transient && !isTooLarge(failure) && (resolveBy ?? beginBy).left > 0;
         };
         const { reply, endpoint, failure } = await coordinators.call(messages_js_1.Batch, request, { giveUp: new time_js_1.Deadline(Infinity), waitMs, mayRepeat, signal, headers, group: coordinators_js_1.ANY_GROUP })
             .catch((error) => { throw this.#unknown((0, errors_js_1.messageOf)(error)); });

@@ -24,7 +24,7 @@ const CLOSE_WAIT_MS = 2000;
 /** @internal */
 exports.TRANSACTION_OPTIONS = { ...begin_options_js_1.BEGIN_OPTIONS, attempts: 'any', acknowledge: 'string' };
 const RUN_OPTIONS = { ...begin_options_js_1.BEGIN_OPTIONS, retryForMs: 'any', acknowledge: 'string' };
-const abortPasses = (error) => error instanceof errors_js_1.AbortedError && error.retryable;
+const isRetryableAbort = (error) => error instanceof errors_js_1.AbortedError && error.retryable;
 function splitArguments(method, first, second, extra) {
     (0, options_js_1.checkNoMore)(`client.${method}(options, work)`, typeof first === 'function' ? [second, ...extra] : extra);
     if (typeof first === 'function')
@@ -49,7 +49,7 @@ class CoreClient {
             throw (0, errors_js_1.invalid)(`attempts is ${String(options.attempts)}: pass a count, such as 3`);
         }
         let left = options.attempts ?? 1;
-        return this.#repeat(options, next, ({ passes }) => left-- > 1 && passes);
+        return this.#repeat(options, next, ({ transient }) => left-- > 1 && transient);
     }
     async run(first, second, ...extra) {
         const [options = {}, work] = splitArguments('run', first, second, extra);
@@ -57,7 +57,7 @@ class CoreClient {
         (0, ending_js_1.checkAcknowledge)(options);
         const { connections = {} } = options;
         const giveUp = (0, retries_js_1.retryDeadline)(options);
-        return this.#repeat(options, () => ({ work }), ({ error, passes, notBegun }) => (passes || (notBegun === true && error instanceof errors_js_1.AssentError && error.retryable)) && giveUp.left > 0 &&
+        return this.#repeat(options, () => ({ work }), ({ error, transient, notBegun }) => (transient || (notBegun === true && error instanceof errors_js_1.AssentError && error.retryable)) && giveUp.left > 0 &&
             !Object.values(connections).some((source) => connections_js_1.closedConnections.has(source)));
     }
     async batch(statements, options = {}, ...extra) {
@@ -68,8 +68,8 @@ class CoreClient {
     async #batch(statements, options) {
         const call = await batch_js_1.BatchCall.create(this.#links, statements, options);
         const giveUp = (0, retries_js_1.retryDeadline)(options);
-        const attempt = () => call.run().then((result) => ({ result }), (error) => ({ error, passes: error instanceof errors_js_1.AssentError && error.retryable }));
-        return (0, retries_js_1.repeat)(attempt, options.signal, ({ passes }) => passes && giveUp.left > 0)
+        const attempt = () => call.run().then((result) => ({ result }), (error) => ({ error, transient: error instanceof errors_js_1.AssentError && error.retryable }));
+        return (0, retries_js_1.repeat)(attempt, options.signal, ({ transient }) => transient && giveUp.left > 0)
             .catch((error) => { throw call.finalError(error); });
     }
     get #admitted() {
@@ -101,17 +101,18 @@ class CoreClient {
                 const error = await tx.giveUp(thrown);
                 // A function that has committed by hand must not run again.
                 if (tx.commitSent || error instanceof errors_js_1.AtomicityViolatedError)
-                    return { error, passes: false };
-                const passes = abortPasses(error) || (0, driver_errors_js_1.isTransientError)('STATEMENT', error) || tx.causedByTransient(error);
-                return { error, passes };
+                    return { error, transient: false };
+                const transient = isRetryableAbort(error) || (0, driver_errors_js_1.isTransientError)('STATEMENT', error) ||
+                    tx.causedByTransient(error);
+                return { error, transient };
             }
             await tx.commitIn(task, options);
             return { result };
         }
         catch (error) {
             // Without a transaction it was a pool that had no connection to lend.
-            const passes = abortPasses(error) || (!tx && (0, driver_errors_js_1.causesOf)(error).some(driver_errors_js_1.isTransientConnectError));
-            return { error, passes, notBegun: !tx };
+            const transient = isRetryableAbort(error) || (!tx && (0, driver_errors_js_1.causesOf)(error).some(driver_errors_js_1.isTransientConnectError));
+            return { error, transient, notBegun: !tx };
         }
         finally {
             await tx?.close();

@@ -63,21 +63,21 @@ async function runJoin(links, task, context, work, options) {
     const { gtrid, remainingMs, token } = (0, context_js_1.readContext)(context);
     if (links.testMode)
         return (0, scope_js_1.outside)(() => runAlone(links, work, { connections, signal }));
-    const fate = new state_js_1.State(gtrid, token, new time_js_1.Deadline(remainingMs), 'joined', signal);
-    const calls = new join_calls_js_1.JoinCalls(fate, links);
+    const state = new state_js_1.State(gtrid, token, new time_js_1.Deadline(remainingMs), 'joined', signal);
+    const calls = new join_calls_js_1.JoinCalls(state, links);
     const started = await calls.start({ key: key ?? '', fingerprint, label }).catch((error) => {
-        fate.forgetSignal();
+        state.forgetSignal();
         return (0, time_js_1.rethrowInterrupted)(error);
     });
     if (started?.alreadyFinished) {
-        fate.forgetSignal();
+        state.forgetSignal();
         return restore(started, gtrid, key);
     }
     // The header may be old by the time a retry arrives.
     if (started?.remainingMs)
-        fate.deadline = new time_js_1.Deadline(Math.min(started.remainingMs, fate.deadline.left));
-    task.deadline = new time_js_1.Deadline(fate.deadline.left + agents_js_1.DEADLINE_SLACK_MS);
-    const tx = new transaction_js_1.Transaction(fate, links, new own_branches_js_1.OwnBranches(), started && calls);
+        state.deadline = new time_js_1.Deadline(Math.min(started.remainingMs, state.deadline.left));
+    task.deadline = new time_js_1.Deadline(state.deadline.left + agents_js_1.DEADLINE_SLACK_MS);
+    const tx = new transaction_js_1.Transaction(state, links, new own_branches_js_1.OwnBranches(), started && calls);
     try {
         for (const [resource, source] of Object.entries(connections ?? {}))
             await tx.enlist(resource, source);

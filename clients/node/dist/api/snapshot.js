@@ -34,10 +34,10 @@ async function snapshot(links, task, resources, work, options) {
     const obtained = await (0, begin_calls_js_1.obtain)(new begin_plan_js_1.BeginPlan(links, options, new Map(), resources), links.beginForMs, signal)
         .catch((error) => { throw error instanceof time_js_1.Interrupted ? error.reason : error; });
     const { gtrid, token, isolation } = obtained.begun.reply;
-    const fate = new state_js_1.State(gtrid, token, new time_js_1.Deadline(obtained.remainingMs), 'begun', signal);
-    fate.adopt(obtained);
-    task.deadline = fate.deadline;
-    const tx = new transaction_js_1.Transaction(fate, { ...links, commitForMs: Math.min(links.commitForMs, END_FOR_MS) }, new own_branches_js_1.OwnBranches());
+    const state = new state_js_1.State(gtrid, token, new time_js_1.Deadline(obtained.remainingMs), 'begun', signal);
+    state.adopt(obtained);
+    task.deadline = state.deadline;
+    const tx = new transaction_js_1.Transaction(state, { ...links, commitForMs: Math.min(links.commitForMs, END_FOR_MS) }, new own_branches_js_1.OwnBranches());
     tx.enlistments.reached = true;
     try {
         if (isolation !== 'SNAPSHOT')

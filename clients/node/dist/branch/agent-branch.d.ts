@@ -1,6 +1,6 @@
 import { type Column, type ResultSet, type Row, type StatementResult } from '../generated/messages.js';
 import { type Isolation } from '../values/options.js';
-import type { Fate } from './shared-state.js';
+import type { SharedState } from './shared-state.js';
 import type { Links } from './links.js';
 /** Options of the transaction's branch in one database. */
 export interface BranchOptions {
@@ -22,10 +22,10 @@ export declare class AgentBranch {
     #private;
     readonly resource: string;
     readonly options: BranchOptions;
-    readonly fate: Fate;
+    readonly state: SharedState;
     readonly links: Links;
     readonly nextOpenId: () => string;
-    constructor(resource: string, options: BranchOptions, fate: Fate, links: Links, nextOpenId: () => string);
+    constructor(resource: string, options: BranchOptions, state: SharedState, links: Links, nextOpenId: () => string);
     /** Opens it, unless it is. */
     open(): Promise<void>;
     /** Runs statements in one call; the first call is Open. `last`: it is the last work here, and the

@@ -25,7 +25,7 @@ function check(options) {
 class AgentBranch {
     resource;
     options;
-    fate;
+    state;
     links;
     nextOpenId;
     #gid; // Set: it is open.
@@ -33,10 +33,10 @@ class AgentBranch {
     #prepared = false;
     #last = Promise.resolve();
     #agent; // The one that has opened it.
-    constructor(resource, options, fate, links, nextOpenId) {
+    constructor(resource, options, state, links, nextOpenId) {
         this.resource = resource;
         this.options = options;
-        this.fate = fate;
+        this.state = state;
         this.links = links;
         this.nextOpenId = nextOpenId;
         check(options);
@@ -67,7 +67,7 @@ class AgentBranch {
             if (verdict?.refusal)
                 throw this.#fail((0, work_failure_js_1.readRefusal)(verdict.refusal, this.#place));
             if (verdict?.ticket)
-                this.fate.tickets.set(verdict.ticket.gid, verdict.ticket);
+                this.state.tickets.set(verdict.ticket.gid, verdict.ticket);
             return results;
         });
     }
@@ -97,8 +97,8 @@ class AgentBranch {
         if (tooLarge)
             throw new errors_js_1.AssentError('LIMIT', `${this.resource}: ${tooLarge}`, this.#place);
         const { channel } = this.#agent;
-        const timeoutMs = this.fate.deadline.left + agents_js_1.DEADLINE_SLACK_MS;
-        const parts = channel.stream(messages_js_1.ExecuteStream, request, { timeoutMs, signal: this.fate.signal });
+        const timeoutMs = this.state.deadline.left + agents_js_1.DEADLINE_SLACK_MS;
+        const parts = channel.stream(messages_js_1.ExecuteStream, request, { timeoutMs, signal: this.state.signal });
         let columns = [];
         let begun = false;
         let end;
@@ -135,7 +135,7 @@ class AgentBranch {
         }
         finally {
             // Of a loop that was left early.
-            while (!end && !this.fate.doomed && !this.fate.signal.aborted && await next())
+            while (!end && !this.state.doomed && !this.state.signal.aborted && await next())
                 continue;
         }
         if (refused)
@@ -156,14 +156,14 @@ class AgentBranch {
             // An agent that does not serve the resource says so best.
             if (!kinds.knows(this.resource) && this.#gid === undefined)
                 await this.#open([], false);
-            postgres = await kinds.isPostgres(this.resource, this.fate.gtrid);
+            postgres = await kinds.isPostgres(this.resource, this.state.gtrid);
         }
         return { sql, parameters: (0, parameters_js_1.toValues)(parameters, { postgres, dates }), keepOnError };
     }
     async #open(statements, prepare) {
-        const { isolation, readOnly = this.fate.isSnapshot, lockTimeoutMs } = this.options;
+        const { isolation, readOnly = this.state.isSnapshot, lockTimeoutMs } = this.options;
         const reply = await this.#call(messages_js_1.Open, {
-            gtrid: this.fate.gtrid, resource: this.resource, openId: this.nextOpenId(), token: this.fate.token,
+            gtrid: this.state.gtrid, resource: this.resource, openId: this.nextOpenId(), token: this.state.token,
             isolation, readOnly, lockTimeoutMs, statements, prepare,
         });
         this.#gid = reply.gid;
@@ -178,8 +178,8 @@ class AgentBranch {
     async #call(method, request) {
         try {
             const { reply, failed, agent } = this.#agent === undefined ?
-                await this.links.agents.first(method, request, this.resource, this.fate) :
-                { ...await this.#agent.work(method, request, this.resource, this.fate), agent: this.#agent };
+                await this.links.agents.first(method, request, this.resource, this.state) :
+                { ...await this.#agent.work(method, request, this.resource, this.state), agent: this.#agent };
             if (failed)
                 throw this.#fail(failed);
             this.#agent = agent;
@@ -191,7 +191,7 @@ class AgentBranch {
     }
     #inTurn(work) {
         const done = this.#last.then(() => {
-            this.fate.checkTakesWork();
+            this.state.checkTakesWork();
             if (this.#prepared) {
                 throw new errors_js_1.AssentError('NOT_ACTIVE', `${this.resource} accepts no more statements in this transaction ` +
                     'after one with {last: true}', this.#place);
@@ -201,17 +201,17 @@ class AgentBranch {
         this.#last = done.catch(() => undefined);
         return done;
     }
-    get #place() { return { gtrid: this.fate.gtrid, resource: this.resource }; }
+    get #place() { return { gtrid: this.state.gtrid, resource: this.resource }; }
     #fail({ error, dooms }) {
         if (dooms)
-            this.fate.doom(dooms, error);
+            this.state.doom(dooms, error);
         return error;
     }
     /** What the caller's signal ended may have been done. */
     #interrupted(error) {
         if (!(error instanceof time_js_1.Interrupted))
             return error;
-        this.fate.doom('CLIENT_ROLLBACK', error.reason);
+        this.state.doom('CLIENT_ROLLBACK', error.reason);
         return error.reason;
     }
 }

@@ -135,9 +135,9 @@ class Held {
     admit(guard) {
         this.#guard = guard;
         if (this.#usedEarly)
-            guard.fate.doom('CLIENT_ROLLBACK', this.#usedEarly);
+            guard.state.doom('CLIENT_ROLLBACK', this.#usedEarly);
         const newUser = (0, borrower_js_1.refusing)(() => (0, errors_js_1.invalid)('this connection was returned to its pool during transaction ' +
-            `${guard.fate.gtrid}: call done() after that transaction`));
+            `${guard.state.gtrid}: call done() after that transaction`));
         borrower_js_1.enlisted.set(this.driver.connection, { submit: (operation) => { (this.#hasNewUser() ? newUser : guard.main).submit(operation); } });
     }
     /** Runs statements of this client. If the database does not respond in time, it closes the connection and throws. */

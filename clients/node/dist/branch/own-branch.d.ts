@@ -5,20 +5,20 @@ import type { OutcomeWord } from '../values/outcome.js';
 import type { Signal } from '../values/signal.js';
 import { type Registered } from './branch-sql.js';
 import { type Held } from './connections.js';
-import type { Fate } from './shared-state.js';
+import type { SharedState } from './shared-state.js';
 import { Guard } from './guards/guard.js';
 import { type Modes } from './guards/sql.js';
 import { OwnVote } from './own-vote.js';
-type State = 'registered' | 'working' | 'prepared' | 'unclear' | 'over';
+type Stage = 'registered' | 'working' | 'prepared' | 'unclear' | 'over';
 /** Called before the first statement. Undefined: the transaction on this connection stays local. */
 export type Register = (branch: OwnBranch) => Promise<Registered | undefined> | undefined;
 export declare class OwnBranch {
     #private;
-    readonly fate: Fate;
+    readonly state: SharedState;
     readonly resource: string;
     readonly held: Held;
     modes: Modes;
-    state: State;
+    stage: Stage;
     failure: WorkFailure | undefined;
     isolation: string | undefined;
     /** The driver's error for COMMIT, or for the PREPARE that has replaced it. */
@@ -29,7 +29,7 @@ export declare class OwnBranch {
     vote: OwnVote | undefined;
     branch: Registered;
     readonly guard: Guard;
-    constructor(fate: Fate, resource: string, branch: Registered | Register, held: Held, modes?: Modes);
+    constructor(state: SharedState, resource: string, branch: Registered | Register, held: Held, modes?: Modes);
     get finisher(): Finisher;
     get postgres(): boolean;
     /** No coordinator knows it. */

@@ -21,11 +21,11 @@ const CHECK_INTERVAL_MS = 1000;
 let nextCheck = new WeakMap();
 const NAMES_UNUSABLE = /^114[26]\//;
 class OwnBranch {
-    fate;
+    state;
     resource;
     held;
     modes;
-    state = 'registered';
+    stage = 'registered';
     failure;
     isolation;
     /** The driver's error for COMMIT, or for the PREPARE that has replaced it. */
@@ -45,10 +45,10 @@ class OwnBranch {
     #stopping;
     /** The steps that begin, prepare and abandon the branch never overlap. */
     #lastStep = Promise.resolve();
-    #onSignal = () => { if (!this.fate.ended)
+    #onSignal = () => { if (!this.state.ended)
         void this.#stopWork(); };
-    constructor(fate, resource, branch, held, modes = {}) {
-        this.fate = fate;
+    constructor(state, resource, branch, held, modes = {}) {
+        this.state = state;
         this.resource = resource;
         this.held = held;
         this.modes = modes;
@@ -56,8 +56,8 @@ class OwnBranch {
             this.#register = branch;
         this.setModes(modes);
         this.#adopt(typeof branch === 'function' ? (0, local_sql_js_1.localTransaction)(resource, held.driver.family) : branch);
-        this.guard = new guard_js_1.Guard(resource, fate, this);
-        fate.signal.addEventListener('abort', this.#onSignal);
+        this.guard = new guard_js_1.Guard(resource, state, this);
+        state.signal.addEventListener('abort', this.#onSignal);
     }
     get finisher() { return this.branch.finisher ?? 'APP'; }
     get postgres() { return this.#sql.postgres; }
@@ -65,9 +65,9 @@ class OwnBranch {
     get local() { return this.#register !== undefined && this.branch.gid === ''; }
     get staysReadOnly() { return this.local && this.modes.readOnly === true; }
     get serializable() { return this.#sql.steps.serializable; }
-    get begun() { return this.state !== 'registered'; }
+    get begun() { return this.stage !== 'registered'; }
     /** The database may hold work of it. */
-    get live() { return this.begun && this.state !== 'over'; }
+    get live() { return this.begun && this.stage !== 'over'; }
     /** A closed connection does not count: it may have refused a statement without the guard's knowledge. */
     get unused() { return !this.begun && this.held.driver.interceptsAll?.() === true; }
     get ticket() {
@@ -75,13 +75,13 @@ class OwnBranch {
             return undefined;
         if (!this.begun)
             return { gid: this.branch.gid, agentIncarnation: 0, evidence: '', readOnly: true, position: '' };
-        return this.state === 'prepared' ? this.vote?.ticket : undefined;
+        return this.stage === 'prepared' ? this.vote?.ticket : undefined;
     }
     run(sql, signal) {
         return this.#within(() => this.held.driver.run(sql), signal);
     }
     #within(send, signal) {
-        return this.held.within(send, this.fate.deadline.left + agents_js_1.DEADLINE_SLACK_MS, signal);
+        return this.held.within(send, this.state.deadline.left + agents_js_1.DEADLINE_SLACK_MS, signal);
     }
     /** Only before the first statement. */
     setModes(modes) {
@@ -93,7 +93,7 @@ class OwnBranch {
         this.branch = branch;
         this.#sql = new branch_sql_js_1.BranchSql(branch, this.held.driver.family);
         if (this.#sql.given.mark) {
-            this.vote = new own_vote_js_1.OwnVote(this.held.session, branch.gid, (0, session_js_1.verifierOf)(this.fate.gtrid, this.resource), this.#sql);
+            this.vote = new own_vote_js_1.OwnVote(this.held.session, branch.gid, (0, session_js_1.verifierOf)(this.state.gtrid, this.resource), this.#sql);
         }
         if (this.serializable)
             this.isolation = 'SERIALIZABLE';
@@ -103,18 +103,18 @@ class OwnBranch {
         const failed = (error) => {
             const remedy = NAMES_UNUSABLE.test((0, driver_errors_js_1.codeOf)(error)) ? ", which needs the table assent_names (run `assentctl " +
                 "doctor`, and grant the application's user INSERT on it)," : '';
-            throw (0, driver_errors_js_1.driverFailure)(`the promotion${remedy}`, error, { gtrid: this.fate.gtrid, resource: this.resource });
+            throw (0, driver_errors_js_1.driverFailure)(`the promotion${remedy}`, error, { gtrid: this.state.gtrid, resource: this.resource });
         };
         return this.guard.interpose(async () => {
             await this.#lastStep; // Its BEGIN may still be on the way.
             const failure = this.failure?.error ?? this.guard.failure;
             if (failure)
                 throw failure;
-            await this.held.identify(this.fate.deadline.left, this.fate.signal).catch(failed);
+            await this.held.identify(this.state.deadline.left, this.state.signal).catch(failed);
             const registered = await register();
             const steps = registered?.statements?.steps?.promote ?? [];
             if (!registered || steps.length === 0) {
-                throw new errors_js_1.AssentError('UNSUPPORTED', 'the coordinator is too old to promote a local transaction: upgrade it', { gtrid: this.fate.gtrid });
+                throw new errors_js_1.AssentError('UNSUPPORTED', 'the coordinator is too old to promote a local transaction: upgrade it', { gtrid: this.state.gtrid });
             }
             const { session } = this.held;
             const mark = registered.statements?.mark ?? '';
@@ -125,8 +125,8 @@ class OwnBranch {
             let rows;
             const earlier = this.#sql.combine([this.#tentativeMark, ...steps.slice(0, -1)]).filter(Boolean);
             for (const sql of [...earlier, ...steps.slice(-1)]) {
-                this.fate.checkTakesWork();
-                rows = await this.run(sql, this.fate.signal).catch(failed);
+                this.state.checkTakesWork();
+                rows = await this.run(sql, this.state.signal).catch(failed);
             }
             this.#adopt(this.postgres ? (0, local_sql_js_1.fillIn)(registered, (0, session_js_1.firstValue)(rows)) : registered);
         });
@@ -136,7 +136,7 @@ class OwnBranch {
         const { driver } = this.held;
         let { commit } = this.#sql.steps;
         let sent = false;
-        this.state = 'over';
+        this.stage = 'over';
         try {
             if (driver.hasFailed?.())
                 throw new Error('an earlier statement has failed');
@@ -176,7 +176,7 @@ class OwnBranch {
         await this.#beginOnce();
         if (!this.failure)
             return;
-        this.fate.doom('BRANCH_VOTED_NO', this.failure.error);
+        this.state.doom('BRANCH_VOTED_NO', this.failure.error);
         throw this.failure.error;
     }
     prepare(evenIfUnused) {
@@ -195,12 +195,12 @@ class OwnBranch {
         const { onePhaseCheck, onePhaseCommit } = this.#sql.given;
         if (!onePhaseCheck || !onePhaseCommit || !vote?.needsOnlyCheck)
             return undefined;
-        await this.#step(() => this.run(onePhaseCheck, this.fate.signal).then((rows) => { vote.readCheck(rows, 'COMMIT'); }, (error) => this.#prepareFailed('the check before COMMIT', error, false)));
-        return this.state === 'working' ? vote.ticket : undefined;
+        await this.#step(() => this.run(onePhaseCheck, this.state.signal).then((rows) => { vote.readCheck(rows, 'COMMIT'); }, (error) => this.#prepareFailed('the check before COMMIT', error, false)));
+        return this.stage === 'working' ? vote.ticket : undefined;
     }
     /** Sends the local COMMIT, and returns its error. Either way the session leaves the transaction. */
     async commitAlone() {
-        this.state = 'over';
+        this.stage = 'over';
         try {
             await this.run(this.#sql.given.onePhaseCommit);
         }
@@ -216,11 +216,11 @@ class OwnBranch {
     #beginOnce() {
         if (this.begun)
             return this.#lastStep;
-        this.state = 'working';
+        this.stage = 'working';
         return this.#step(() => this.#begin());
     }
     #step(step) {
-        return this.#lastStep = this.#lastStep.then(() => this.state === 'working' ? step() : undefined);
+        return this.#lastStep = this.#lastStep.then(() => this.stage === 'working' ? step() : undefined);
     }
     #beginStatements() {
         return this.#sql.begin({ ...this.modes, isolation: this.isolation });
@@ -232,7 +232,7 @@ class OwnBranch {
     }
     /** A local transaction may have no deadline until it is promoted. */
     watchDeadline() {
-        const { left } = this.fate.deadline;
+        const { left } = this.state.deadline;
         if (left === Infinity)
             return;
         this.#deadlineTimer ??= (0, timers_js_1.setTimeout)(() => { this.#expire(); }, left + agents_js_1.DEADLINE_SLACK_MS).unref();
@@ -246,8 +246,8 @@ class OwnBranch {
             return true;
         }
         catch (error) {
-            const place = { gtrid: this.fate.gtrid, resource: this.resource };
-            this.state = 'over';
+            const place = { gtrid: this.state.gtrid, resource: this.resource };
+            this.stage = 'over';
             this.failure = { error: error instanceof errors_js_1.AssentError ? error : (0, driver_errors_js_1.driverFailure)('enlisting', error, place) };
             return false;
         }
@@ -258,7 +258,7 @@ class OwnBranch {
             return;
         const { driver, session } = this.held;
         if (this.serializable && this.modes.readOnly) {
-            this.state = 'over';
+            this.stage = 'over';
             this.failure = { error: (0, errors_js_1.invalid)(`${this.resource}: a serializable branch writes a row, so it ` +
                     'cannot be readOnly: omit that option, or use client.snapshot') };
             return;
@@ -282,7 +282,7 @@ class OwnBranch {
             driver.gate?.open();
         }
         catch (error) {
-            this.state = 'over';
+            this.stage = 'over';
             this.#stuck = this.held.pool !== undefined;
             if (busy || (0, driver_errors_js_1.isSessionBusy)(error)) {
                 this.failure = { error: (0, connections_js_1.alreadyInTransaction)(this.resource) };
@@ -316,9 +316,9 @@ class OwnBranch {
                 // The last statement is the one that prepares. Once it was sent, the agent may see the branch
                 // prepared and vote yes: then only the outcome may end it.
                 sent = index === texts.length - 1;
-                await (sent && vote ? this.#prepareAndVote(sql, vote) : this.run(sql, this.fate.signal));
+                await (sent && vote ? this.#prepareAndVote(sql, vote) : this.run(sql, this.state.signal));
             }
-            this.state = 'prepared';
+            this.stage = 'prepared';
         }
         catch (error) {
             if (this.#sql.compound && this.#sql.isOtherSession(error))
@@ -328,7 +328,7 @@ class OwnBranch {
         }
     }
     async #prepareAndVote(sql, vote) {
-        const { fate: { signal }, held: { driver: { runWatched }, session } } = this;
+        const { state: { signal }, held: { driver: { runWatched }, session } } = this;
         const { position } = this.#sql.steps;
         const watched = runWatched && await this.#within(() => runWatched(position ? `${sql}; ${position}` : sql), signal)
             .catch((error) => {
@@ -369,7 +369,7 @@ class OwnBranch {
         if (sent)
             this.commitError = error;
         this.#noteEscape(error);
-        this.state = sent ? 'unclear' : 'over';
+        this.stage = sent ? 'unclear' : 'over';
         // PostgreSQL's ROLLBACK leaves alone what is prepared, and frees the connection from what is not.
         if (!sent || !this.#sql.steps.tiedToSession)
             await this.#giveUp();
@@ -377,7 +377,7 @@ class OwnBranch {
             await this.#check(this.#sql.steps.traceCheck);
     }
     async #abandon() {
-        this.state = 'over';
+        this.stage = 'over';
         if (!await this.#stopWork())
             return;
         if (!this.guard.failure)
@@ -388,9 +388,9 @@ class OwnBranch {
     }
     /** No agent ends a statement on this connection, so one that is blocked would outlast the transaction. */
     #expire() {
-        if (this.fate.ended)
+        if (this.state.ended)
             return;
-        this.fate.expire(this.guard.waitsForStream ?
+        this.state.expire(this.guard.waitsForStream ?
             `: a statement on ${this.resource} waited for a stream on the same connection; read the stream first` : '');
         void this.#stopWork();
     }
@@ -411,7 +411,7 @@ class OwnBranch {
         // A live session that has lost its XA transaction was reset or has reconnected, and has auto-committed since.
         const xaLost = this.held.driver.family === 'custom' && (0, driver_errors_js_1.hasCondition)('BRANCH_LEFT', 'STATEMENT', error);
         if (xaLost || this.#sql.wasEnded(error))
-            this.fate.escapedIn ??= this.resource;
+            this.state.escapedIn ??= this.resource;
     }
     async #runAll(statements) {
         try {
@@ -427,21 +427,21 @@ class OwnBranch {
     }
     /** Ends it as the outcome says. True: it was committed here. */
     async finish(outcome) {
-        if (this.local && this.state === 'working') { // It is read-only, and has kept its locks until now.
+        if (this.local && this.stage === 'working') { // It is read-only, and has kept its locks until now.
             await (outcome === 'COMMITTED' ? this.commitLocally() : this.abandon());
         }
         if (outcome !== 'COMMITTED' && outcome !== 'ABORTED')
             return false;
-        const { state } = this;
-        if (state !== 'prepared' && state !== 'unclear')
+        const { stage } = this;
+        if (stage !== 'prepared' && stage !== 'unclear')
             return false;
-        this.state = 'over';
-        if (this.finisher !== 'APP' && state === 'prepared') {
+        this.stage = 'over';
+        if (this.finisher !== 'APP' && stage === 'prepared') {
             this.#spoiled = true; // Where the branch is tied to its connection, the agent ends that.
             return false;
         }
         // The compound statement may have failed before its XA END.
-        if (state === 'unclear' && this.#sql.compound)
+        if (stage === 'unclear' && this.#sql.compound)
             await this.#runRegardless(this.#sql.given.abandon.slice(0, -1));
         try {
             await this.#runAll(outcome === 'COMMITTED' ? this.#sql.steps.commit : this.#sql.steps.rollback);
@@ -457,7 +457,7 @@ class OwnBranch {
             // An OwnConnection may replace the database's code and text.
             const unexplained = this.held.driver.family === 'custom' && !(0, driver_errors_js_1.hasTransientCause)('FINISH', error);
             if (outcome === 'COMMITTED' && (missing || rolledBack || unexplained)) {
-                this.fate.vanished.push({ gid: this.branch.gid, resource: this.resource });
+                this.state.vanished.push({ gid: this.branch.gid, resource: this.resource });
             }
             return false;
         }
@@ -489,7 +489,7 @@ class OwnBranch {
         return done;
     }
     #fail(verb, phase, cause) {
-        const place = { gtrid: this.fate.gtrid, resource: this.resource };
+        const place = { gtrid: this.state.gtrid, resource: this.resource };
         this.failure = { dooms: 'BRANCH_VOTED_NO', error: (0, driver_errors_js_1.driverFailure)(verb, cause, place, phase) };
     }
 }

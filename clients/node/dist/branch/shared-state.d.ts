@@ -12,7 +12,7 @@ export interface Doom {
 }
 /** The error for an abort, in the coordinator's words. */
 export declare function toldAbort(gtrid: string, told: Abort, cause?: unknown): AbortedError;
-export declare class Fate {
+export declare class SharedState {
     #private;
     gtrid: string;
     deadline: Deadline;

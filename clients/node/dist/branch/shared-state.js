@@ -1,6 +1,6 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
-exports.Fate = void 0;
+exports.SharedState = void 0;
 exports.toldAbort = toldAbort;
 // The state of a transaction that its branches share: whether it accepts work, and why it cannot commit.
 const node_events_1 = require("node:events");
@@ -19,9 +19,9 @@ function toldAbort(gtrid, told, cause) {
     const reason = told.branchCause === 'UNSPECIFIED' ? told.reason : `${told.reason} ${told.branchCause}`;
     const message = `transaction ${gtrid} was aborted${where}: ` +
         [reason, told.databaseCode, told.message || EXPLAINED[told.reason]].filter(Boolean).join(': ');
-    return new errors_js_1.AbortedError(message, told.reason, { ...told, gtrid, retryable: (0, outcome_js_1.abortPasses)(told), cause });
+    return new errors_js_1.AbortedError(message, told.reason, { ...told, gtrid, retryable: (0, outcome_js_1.isTransientAbort)(told), cause });
 }
-class Fate {
+class SharedState {
     gtrid;
     deadline;
     origin;
@@ -108,4 +108,4 @@ class Fate {
         });
     }
 }
-exports.Fate = Fate;
+exports.SharedState = SharedState;

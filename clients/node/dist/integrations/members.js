@@ -43,7 +43,7 @@ class Members {
     }
     /** The scope, or the join, has succeeded. Rejects with the error of a framework's hook. */
     async succeed() {
-        const joined = this.#tx?.enlistments.fate.origin === 'joined';
+        const joined = this.#tx?.enlistments.state.origin === 'joined';
         if (joined)
             for (const one of this.#waiting)
                 void one.finished.then(this.#warnOfHook);
@@ -54,10 +54,10 @@ class Members {
     }
     /** Returns what the scope throws: the framework's own error if its database has refused to commit. */
     async fail(error) {
-        const fate = this.#tx?.enlistments.fate;
-        const undecided = error instanceof errors_js_1.UnknownOutcomeError && !fate?.local;
+        const state = this.#tx?.enlistments.state;
+        const undecided = error instanceof errors_js_1.UnknownOutcomeError && !state?.local;
         const fromDatabase = error instanceof errors_js_1.AbortedError || (error instanceof errors_js_1.UnknownOutcomeError && !undecided);
-        const culprit = this.#opened.find(({ member: { branch } }) => fromDatabase && branch?.commitError !== undefined && branch.failure?.error === fate?.doomed?.error);
+        const culprit = this.#opened.find(({ member: { branch } }) => fromDatabase && branch?.commitError !== undefined && branch.failure?.error === state?.doomed?.error);
         // Frameworks change the errors that they receive, so each gets its own.
         await this.#settle(this.#except(undecided ? this.#waiting : []), (one) => one === culprit ?
             one.member.branch?.commitError : new errors_js_1.AssentError(undecided ? 'UNKNOWN_OUTCOME' : 'ABORTED', (0, errors_js_1.messageOf)(error)));
@@ -76,7 +76,7 @@ class Members {
         }
         const { resource, framework, options } = participant;
         const { enlistments } = tx;
-        const member = new member_js_1.Member(resource, enlistments, framework.hooksUseConnection === true && enlistments.fate.origin !== 'joined');
+        const member = new member_js_1.Member(resource, enlistments, framework.hooksUseConnection === true && enlistments.state.origin !== 'joined');
         let inner;
         const callback = async (transaction) => {
             member.stage = 'running';
@@ -102,7 +102,7 @@ class Members {
         await (failed ? inner?.catch(patch_js_1.ignore) : inner);
         if (failed)
             throw failed.error;
-        enlistments.fate.checkTakesWork();
+        enlistments.state.checkTakesWork();
         throw (0, errors_js_1.invalid)(`scope: the framework of ${resource} has ended its transaction without COMMIT`);
     }
     async #nestPlainly(tx, index) {

@@ -21,9 +21,9 @@ function checkScope(work, options) {
         throw (0, errors_js_1.invalid)('misplaced argument: write client.scope(sources, work, options)');
     (0, options_js_1.checkOptions)('scope', options, OPTIONS);
     if (options.context === undefined) {
-        const outer = (0, scope_js_1.findScope)(({ fate }) => !fate.ended);
+        const outer = (0, scope_js_1.findScope)(({ state }) => !state.ended);
         if (outer)
-            throw (0, scope_js_1.nestedTransaction)(outer.enlistments.fate.gtrid);
+            throw (0, scope_js_1.nestedTransaction)(outer.enlistments.state.gtrid);
     }
     else if (options.clientKey ?? options.isolation) {
         throw (0, errors_js_1.invalid)("scope: clientKey and isolation do not apply with context, because the transaction is the caller's");

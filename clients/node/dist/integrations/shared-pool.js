@@ -59,20 +59,20 @@ class SharedPool {
         return connection;
     }
     #refuseInside = () => {
-        const fate = this.#scope()?.enlistments.fate;
-        return fate && (0, borrower_js_1.refusing)(() => {
-            const error = (0, errors_js_1.invalid)(`this connection was checked out outside transaction ${fate.gtrid} and is not part of ` +
+        const state = this.#scope()?.enlistments.state;
+        return state && (0, borrower_js_1.refusing)(() => {
+            const error = (0, errors_js_1.invalid)(`this connection was checked out outside transaction ${state.gtrid} and is not part of ` +
                 "it: check it out in the transaction's function, with no method that was bound before attach, or wrap the " +
                 'call in outside()');
-            if (!fate.ended)
-                fate.doom('CLIENT_ROLLBACK', error);
+            if (!state.ended)
+                state.doom('CLIENT_ROLLBACK', error);
             return error;
         });
     };
     /** The transaction of another client is found too, so that it can refuse the pool. */
     #scope() {
         return (0, scope_js_1.findScope)((one) => one.pools.has(this) || (this.attachments.size > 0 &&
-            (this.attachments.has(one.links) || !one.fate.ended)));
+            (this.attachments.has(one.links) || !one.state.ended)));
     }
 }
 exports.SharedPool = SharedPool;

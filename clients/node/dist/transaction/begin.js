@@ -20,9 +20,9 @@ const transaction_js_1 = require("./transaction.js");
 exports.NO_ISOLATION = 'the coordinator is too old for isolation across databases: upgrade it';
 function checkBegin(options) {
     (0, begin_options_js_1.checkBeginValues)(options);
-    const request = (0, scope_js_1.findScope)(({ fate, servesRequest }) => servesRequest && !fate.ended);
+    const request = (0, scope_js_1.findScope)(({ state, servesRequest }) => servesRequest && !state.ended);
     if (request)
-        throw (0, scope_js_1.nestedTransaction)(request.enlistments.fate.gtrid);
+        throw (0, scope_js_1.nestedTransaction)(request.enlistments.state.gtrid);
 }
 async function takeAll(links, connections, signal) {
     const taken = new Map();
@@ -44,10 +44,10 @@ async function takeAll(links, connections, signal) {
 let localTransactions = 0;
 async function beginLocally(links, options) {
     const { connections = {}, timeoutMs = 0, signal } = options;
-    const fate = new state_js_1.State(`local-${++localTransactions}`, '', new time_js_1.Deadline(timeoutMs || Infinity), 'begun', signal);
-    fate.local = fate.enforcesDeadline = true;
-    const promotion = new promotion_js_1.Promotion(fate, links, { ...options });
-    const transaction = new transaction_js_1.Transaction(fate, links, new own_branches_js_1.OwnBranches(), undefined, promotion);
+    const state = new state_js_1.State(`local-${++localTransactions}`, '', new time_js_1.Deadline(timeoutMs || Infinity), 'begun', signal);
+    state.local = state.enforcesDeadline = true;
+    const promotion = new promotion_js_1.Promotion(state, links, { ...options });
+    const transaction = new transaction_js_1.Transaction(state, links, new own_branches_js_1.OwnBranches(), undefined, promotion);
     try {
         for (const resource of Object.keys(connections).sort()) {
             await transaction.enlistments.offer(resource, connections[resource]);
@@ -83,11 +83,11 @@ async function begin(links, options) {
     }
     const { reply } = obtained.begun;
     const committed = reply.outcome === 'COMMITTED';
-    const fate = new state_js_1.State(reply.gtrid, reply.token, new time_js_1.Deadline(obtained.remainingMs), committed ? 'committed-before' : 'begun', signal);
-    fate.adopt(obtained);
+    const state = new state_js_1.State(reply.gtrid, reply.token, new time_js_1.Deadline(obtained.remainingMs), committed ? 'committed-before' : 'begun', signal);
+    state.adopt(obtained);
     const own = new own_branches_js_1.OwnBranches();
-    const transaction = new transaction_js_1.Transaction(fate, links, own);
-    const registered = [...held].map(([resource, one], index) => new own_branch_js_1.OwnBranch(fate, resource, reply.branches[index] ?? { gid: '', kind: '' }, one, one.pool?.attachments.get(links)?.options));
+    const transaction = new transaction_js_1.Transaction(state, links, own);
+    const registered = [...held].map(([resource, one], index) => new own_branch_js_1.OwnBranch(state, resource, reply.branches[index] ?? { gid: '', kind: '' }, one, one.pool?.attachments.get(links)?.options));
     if (committed) {
         for (const one of held.values())
             one.release();

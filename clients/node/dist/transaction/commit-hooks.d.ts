@@ -1,12 +1,12 @@
-import type { Fate } from '../branch/shared-state.js';
+import type { SharedState } from '../branch/shared-state.js';
 import type { Links } from '../branch/links.js';
 import { type AwaitJoinReply } from '../generated/messages.js';
 import { type OutcomeSource } from '../values/scope.js';
 export declare class CommitHooks implements OutcomeSource {
     #private;
-    readonly fate: Fate;
+    readonly state: SharedState;
     readonly links: Links;
-    constructor(fate: Fate, links: Links);
+    constructor(state: SharedState, links: Links);
     get waiting(): boolean;
     add(hook: () => unknown): void;
     /** `otherwise` is called if polling does not find a commit. */

@@ -12,14 +12,14 @@ const verdict_js_1 = require("./verdict.js");
 // A transaction that is still open after this time may be waiting for a framework's hook.
 const HOOK_WAIT_MS = 5000;
 class CommitHooks {
-    fate;
+    state;
     links;
     #hooks = [];
     #otherwise = patch_js_1.ignore;
     #outcome;
     #polling = false;
-    constructor(fate, links) {
-        this.fate = fate;
+    constructor(state, links) {
+        this.state = state;
         this.links = links;
     }
     get waiting() { return this.#hooks.length > 0; }
@@ -38,27 +38,27 @@ class CommitHooks {
     }
     /** Undefined: the hook that waits for the outcome must run now, because the transaction may be waiting for it. */
     async outcomeUnlessAwaited(awaited) {
-        const { fate } = this;
+        const { state } = this;
         const committed = this.#committed();
-        const waitMs = Math.min(HOOK_WAIT_MS, fate.deadline.left / 2);
+        const waitMs = Math.min(HOOK_WAIT_MS, state.deadline.left / 2);
         const isAwaited = await (0, time_js_1.finishesWithin)(Promise.race([awaited, committed]), waitMs);
-        if (fate.ended)
+        if (state.ended)
             return committed;
         if (isAwaited)
             return undefined;
-        if (fate.doomed)
+        if (state.doomed)
             return false;
-        (0, warnings_js_1.warn)(`a callback of Knex's executionPromise runs before the outcome of transaction ${fate.gtrid}, which may be ` +
+        (0, warnings_js_1.warn)(`a callback of Knex's executionPromise runs before the outcome of transaction ${state.gtrid}, which may be ` +
             'waiting for it: use tx.afterCommit for a commit hook, and await for anything else');
         return undefined;
     }
     /** Called after an attempt to end the transaction. Without polling, the hooks that have not run never will. */
-    close() { if (this.fate.ended && !this.#polling)
+    close() { if (this.state.ended && !this.#polling)
         this.#outcome?.resolve(false); }
     async run() {
         for (const hook of this.#hooks.splice(0)) {
             await (0, scope_js_1.outside)(hook).catch((error) => {
-                (0, warnings_js_1.warn)(`transaction ${this.fate.gtrid} was committed, but an after-commit hook failed`, error);
+                (0, warnings_js_1.warn)(`transaction ${this.state.gtrid} was committed, but an after-commit hook failed`, error);
             });
         }
     }
@@ -68,14 +68,14 @@ class CommitHooks {
             return;
         this.#polling = true;
         this.links.activity.poll(this.#poll(decision)).catch((error) => {
-            (0, warnings_js_1.warn)(`transaction ${this.fate.gtrid} is not known to have committed: its after-commit hooks did not run`, error);
+            (0, warnings_js_1.warn)(`transaction ${this.state.gtrid} is not known to have committed: its after-commit hooks did not run`, error);
         }).finally(() => {
             this.#otherwise();
             this.#outcome?.resolve(false);
         });
     }
     async #poll(decision) {
-        const { fate: { gtrid, deadline }, links } = this;
+        const { state: { gtrid, deadline }, links } = this;
         const giveUp = new time_js_1.Deadline(deadline.left + links.commitForMs);
         const told = await decision;
         const known = told?.outcome === 'ABORTED' ? (0, outcome_js_1.readReply)(told) : await this.#awaitApplied(giveUp);
@@ -92,16 +92,16 @@ class CommitHooks {
     }
     /** Hooks may read what any service has written, so they wait until all databases have applied the commit. */
     async #awaitApplied(giveUp) {
-        const { fate, links: { activity: { closed: signal }, coordinators } } = this;
+        const { state, links: { activity: { closed: signal }, coordinators } } = this;
         const settled = (reply) => {
-            const known = (0, verdict_js_1.verdictIn)(reply, fate);
+            const known = (0, verdict_js_1.verdictIn)(reply, state);
             return known !== undefined && (known.heuristic || known.pending.length === 0 || giveUp.left === 0);
         };
-        const { reply, failure } = await coordinators.call(messages_js_1.Get, (0, verdict_js_1.verdictRequest)(fate), { giveUp, settled, signal })
+        const { reply, failure } = await coordinators.call(messages_js_1.Get, (0, verdict_js_1.verdictRequest)(state), { giveUp, settled, signal })
             .catch(time_js_1.rethrowInterrupted);
         if (failure)
             throw new Error(failure.message);
-        return (0, verdict_js_1.verdictIn)(reply, fate);
+        return (0, verdict_js_1.verdictIn)(reply, state);
     }
 }
 exports.CommitHooks = CommitHooks;

@@ -23,10 +23,10 @@ interface CommitAnswer {
 }
 export declare class EndingCalls {
     #private;
-    readonly fate: State;
+    readonly state: State;
     readonly links: Links;
     readonly own: OwnBranches;
-    constructor(fate: State, links: Links, own: OwnBranches);
+    constructor(state: State, links: Links, own: OwnBranches);
     commit(call: CommitCall): Promise<CommitAnswer>;
     rollback(forMs: number): Promise<Outcome>;
 }

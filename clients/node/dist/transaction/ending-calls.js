@@ -9,18 +9,18 @@ const time_js_1 = require("../values/time.js");
 const timers_js_1 = require("../values/timers.js");
 const FINAL = { WANTED: ['GRANTED', 'DECLINED', 'UNPROVABLE'], SENT: ['UNPROVABLE'] };
 class EndingCalls {
-    fate;
+    state;
     links;
     own;
     #nextRequested = false;
-    constructor(fate, links, own) {
-        this.fate = fate;
+    constructor(state, links, own) {
+        this.state = state;
         this.links = links;
         this.own = own;
     }
     async commit(call) {
         const { reports } = this.links;
-        const queued = reports.take((0, coordinators_js_1.groupOf)(this.fate.gtrid));
+        const queued = reports.take((0, coordinators_js_1.groupOf)(this.state.gtrid));
         const finished = call.committed ? [...new Set([...queued, ...call.committed])] : queued;
         const answer = await this.#sendCommit(call, finished)
             .catch((error) => ({ outcome: (0, outcome_js_1.unknownBecause)((0, errors_js_1.messageOf)(error)) }));
@@ -29,7 +29,7 @@ class EndingCalls {
         return answer;
     }
     async rollback(forMs) {
-        const { fate: { gtrid, token }, links: { coordinators } } = this;
+        const { state: { gtrid, token }, links: { coordinators } } = this;
         try {
             const { reply, failure } = await coordinators.call(messages_js_1.Rollback, { gtrid, token, localCommit: this.#never }, { giveUp: new time_js_1.Deadline(forMs), settled: outcome_js_1.isSettled });
             return reply ? (0, outcome_js_1.readReply)(reply) : (0, outcome_js_1.unknownBecause)(failure.message);
@@ -39,7 +39,7 @@ class EndingCalls {
         }
     }
     async #sendCommit(call, finished) {
-        const { fate: { gtrid, token, obtained }, links: { ahead, attendance, coordinators } } = this;
+        const { state: { gtrid, token, obtained }, links: { ahead, attendance, coordinators } } = this;
         const { tickets, giveUp, acknowledgement, localCommit = this.#never, signal } = call;
         const plan = obtained?.again && !this.#nextRequested ? obtained.plan : undefined;
         const kind = plan?.kind;
@@ -58,6 +58,6 @@ class EndingCalls {
         this.own.verify(reply.pending);
         return { outcome: (0, outcome_js_1.readReply)(reply), onePhase: reply.onePhase };
     }
-    get #never() { return this.fate.onePhase && !this.fate.localCommitSent ? 'NEVER' : 'UNSPECIFIED'; }
+    get #never() { return this.state.onePhase && !this.state.localCommitSent ? 'NEVER' : 'UNSPECIFIED'; }
 }
 exports.EndingCalls = EndingCalls;

@@ -12,14 +12,14 @@ export interface CommitOptions {
 export declare function checkAcknowledge({ acknowledge }: CommitOptions): void;
 export declare class Ending {
     #private;
-    readonly fate: State;
+    readonly state: State;
     readonly links: Links;
     readonly own: OwnBranches;
     readonly join?: JoinCalls | undefined;
     /** Set by `leave`. It then has the branches that outlast the join, and the caller must call its `follow`. */
     held: HeldJoin | undefined;
     /** `join` is set if the coordinator tracks this join. */
-    constructor(fate: State, links: Links, own: OwnBranches, join?: JoinCalls | undefined);
+    constructor(state: State, links: Links, own: OwnBranches, join?: JoinCalls | undefined);
     /** Calls that come while one is under way share its answer. */
     commit(options: CommitOptions): Promise<Outcome>;
     /** Rolls back, whoever calls. */

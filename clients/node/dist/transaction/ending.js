@@ -21,7 +21,7 @@ function checkAcknowledge({ acknowledge }) {
 }
 const ROLLBACK_FOR_MS = 5000;
 class Ending {
-    fate;
+    state;
     links;
     own;
     join;
@@ -32,95 +32,95 @@ class Ending {
     #onePhase;
     #local;
     /** `join` is set if the coordinator tracks this join. */
-    constructor(fate, links, own, join) {
-        this.fate = fate;
+    constructor(state, links, own, join) {
+        this.state = state;
         this.links = links;
         this.own = own;
         this.join = join;
-        this.#calls = new ending_calls_js_1.EndingCalls(fate, links, own);
-        this.#onePhase = new one_phase_js_1.OnePhaseCommit(fate, links, own, this.#calls);
-        this.#local = new local_ending_js_1.LocalEnding(fate, own);
+        this.#calls = new ending_calls_js_1.EndingCalls(state, links, own);
+        this.#onePhase = new one_phase_js_1.OnePhaseCommit(state, links, own, this.#calls);
+        this.#local = new local_ending_js_1.LocalEnding(state, own);
     }
     /** Calls that come while one is under way share its answer. */
     async commit(options) {
-        const { fate, links } = this;
+        const { state, links } = this;
         const committing = this.#committing ??=
             links.activity.track(() => this.#commit(options)).finally(() => { this.#committing = undefined; });
         // The signal ends only the wait. The commit continues, because its branches hold locks.
-        if (!fate.signal.aborted && !await (0, time_js_1.finishesWithin)(committing, Infinity, fate.signal) && fate.commitSent) {
+        if (!state.signal.aborted && !await (0, time_js_1.finishesWithin)(committing, Infinity, state.signal) && state.commitSent) {
             throw this.#unknown('the caller stopped waiting');
         }
         return this.#tell(await committing);
     }
     /** Rolls back, whoever calls. */
     async rollback() {
-        this.fate.ended = true;
-        this.fate.rollsBack = true;
-        if (this.fate.localCommitSent)
+        this.state.ended = true;
+        this.state.rollsBack = true;
+        if (this.state.localCommitSent)
             await this.#committing;
-        const outcome = this.fate.final ?? await this.links.activity.track(() => this.#rollBack(ROLLBACK_FOR_MS));
+        const outcome = this.state.final ?? await this.links.activity.track(() => this.#rollBack(ROLLBACK_FOR_MS));
         this.#keep(outcome);
         return outcome;
     }
     async rollbackByCaller() {
-        const { fate } = this;
+        const { state } = this;
         this.#checkOwner();
-        fate.stop(new errors_js_1.AssentError('NOT_ACTIVE', 'rollback was called', { gtrid: fate.gtrid }));
-        const { outcome, why } = fate.final ?? await this.rollback();
+        state.stop(new errors_js_1.AssentError('NOT_ACTIVE', 'rollback was called', { gtrid: state.gtrid }));
+        const { outcome, why } = state.final ?? await this.rollback();
         if (this.#violation)
             throw this.#violation;
-        if (outcome === 'ABORTED' || !fate.commitSent && outcome !== 'COMMITTED')
+        if (outcome === 'ABORTED' || !state.commitSent && outcome !== 'COMMITTED')
             return;
         if (outcome !== 'COMMITTED')
             throw this.#unknown(why);
-        throw new errors_js_1.AssentError('NOT_ACTIVE', `transaction ${fate.gtrid} can't be rolled back: it has already committed`, { gtrid: fate.gtrid });
+        throw new errors_js_1.AssentError('NOT_ACTIVE', `transaction ${state.gtrid} can't be rolled back: it has already committed`, { gtrid: state.gtrid });
     }
     async giveUp(thrown) {
-        const { fate } = this;
-        const first = fate.doomed?.error;
+        const { state } = this;
+        const first = state.doomed?.error;
         const error = (0, driver_errors_js_1.isSameError)(thrown, first) ? first : thrown;
         // By hand, in the function: what that told stands.
-        if (fate.ended)
+        if (state.ended)
             return this.#violation ?? error;
-        const failure = this.own.failureBehind(error, fate.origin === 'joined');
+        const failure = this.own.failureBehind(error, state.origin === 'joined');
         if (failure)
-            fate.doom('BRANCH_VOTED_NO', failure);
-        const refused = fate.doomed !== undefined && (0, driver_errors_js_1.isCopiedRefusal)(error);
-        fate.doom('CLIENT_ROLLBACK', error);
-        fate.ended = true;
-        fate.stop(error);
+            state.doom('BRANCH_VOTED_NO', failure);
+        const refused = state.doomed !== undefined && (0, driver_errors_js_1.isCopiedRefusal)(error);
+        state.doom('CLIENT_ROLLBACK', error);
+        state.ended = true;
+        state.stop(error);
         const { abort } = await this.rollback();
         // The driver reports only a cancelled statement; the coordinator knows why it was cancelled.
         const cancelled = abort?.reason === 'SELF_DEADLOCK' ||
             (failure !== undefined && !failure.retryable && abort?.branchCause === 'DEADLOCK');
-        const ours = error instanceof errors_js_1.AssentError && error.gtrid === fate.gtrid;
-        return this.#violation ?? (ours || refused || cancelled ? fate.abortedError(abort) : error);
+        const ours = error instanceof errors_js_1.AssentError && error.gtrid === state.gtrid;
+        return this.#violation ?? (ours || refused || cancelled ? state.abortedError(abort) : error);
     }
     /** Whether an error of the application or its framework stems from a transient failure of this transaction. */
     causedByTransient(error, mayBeReplaced) {
-        const { doomed, final } = this.fate;
+        const { doomed, final } = this.state;
         if (error instanceof errors_js_1.AbortedError)
             return false;
         const abort = final?.abort;
-        if (abort && abort.branchCause !== 'UNSPECIFIED' && (0, outcome_js_1.abortPasses)(abort))
+        if (abort && abort.branchCause !== 'UNSPECIFIED' && (0, outcome_js_1.isTransientAbort)(abort))
             return true; // In a joined service.
         const first = doomed?.error;
-        if (!(first instanceof errors_js_1.AssentError && this.fate.abortedError(abort).retryable))
+        if (!(first instanceof errors_js_1.AssentError && this.state.abortedError(abort).retryable))
             return false;
         // After a lost connection, a framework may throw the error of its own cleanup instead.
         return mayBeReplaced || first.branchCause === 'CONNECTION_LOST' || (0, driver_errors_js_1.causesOf)(error).some((cause) => (0, driver_errors_js_1.isSameError)(cause, first) || (0, driver_errors_js_1.isSameError)(cause, first.cause) || (0, driver_errors_js_1.isCopiedRefusal)(cause));
     }
     /** The last step of a joined transaction: what it did may be committed by who began it. */
     async leave(result) {
-        const { fate, own, join } = this;
+        const { state, own, join } = this;
         await this.#prepare();
-        if (fate.doomed) {
+        if (state.doomed) {
             const { abort } = await this.rollback();
-            throw this.#violation ?? fate.abortedError(abort);
+            throw this.#violation ?? state.abortedError(abort);
         }
         if (!join)
             return;
-        const held = this.held = new held_join_js_1.HeldJoin(fate, this.links, join, own.take(({ finisher, state }) => finisher === 'APP' && state === 'prepared'));
+        const held = this.held = new held_join_js_1.HeldJoin(state, this.links, join, own.take(({ finisher, stage }) => finisher === 'APP' && stage === 'prepared'));
         const { reply, failure } = await join.finish({ ...result, ...held.admit() });
         if (reply && reply.outcome !== 'ABORTED' && reply.outcome !== 'EXPIRED')
             return;
@@ -131,16 +131,16 @@ class Ending {
         if (outcome !== 'ABORTED')
             throw this.#unknown(`the whole join may commit: ${failure?.message ?? outcome}`);
         if (failure && (0, failure_js_1.isDenied)(failure))
-            fate.doom('BRANCH_VOTED_NO', (0, failure_js_1.deniedWork)(failure, { gtrid: fate.gtrid }));
+            state.doom('BRANCH_VOTED_NO', (0, failure_js_1.deniedWork)(failure, { gtrid: state.gtrid }));
         else if (failure)
-            fate.doom('CLIENT_ROLLBACK', new errors_js_1.AssentError('UNAVAILABLE', failure.message, { retryable: true }));
+            state.doom('CLIENT_ROLLBACK', new errors_js_1.AssentError('UNAVAILABLE', failure.message, { retryable: true }));
         await Promise.all([own.finish(outcome), held.finish(outcome)]);
-        throw fate.abortedError(abort);
+        throw state.abortedError(abort);
     }
     async close() {
-        const { fate } = this;
-        if (!fate.ended && fate.origin === 'begun') {
-            fate.stop(new errors_js_1.AssentError('NOT_ACTIVE', 'the transaction was closed', { gtrid: fate.gtrid }));
+        const { state } = this;
+        if (!state.ended && state.origin === 'begun') {
+            state.stop(new errors_js_1.AssentError('NOT_ACTIVE', 'the transaction was closed', { gtrid: state.gtrid }));
             await this.rollback();
             if (this.#violation)
                 (0, warnings_js_1.warn)(this.#violation.message);
@@ -149,40 +149,40 @@ class Ending {
             void this.#committing.catch(patch_js_1.ignore).then(() => { this.own.leave(); });
         else
             this.own.leave();
-        fate.forgetSignal();
+        state.forgetSignal();
     }
     async #commit({ acknowledge = 'applied' }) {
-        const { fate, links } = this;
-        if (fate.final)
-            return fate.final;
-        if (fate.origin === 'committed-before')
+        const { state, links } = this;
+        if (state.final)
+            return state.final;
+        if (state.origin === 'committed-before')
             return { ...outcome_js_1.UNKNOWN, outcome: 'COMMITTED' };
         this.#checkOwner();
-        const alone = fate.local ? await this.#local.end() :
-            fate.onePhase && !fate.commitSent ? await this.#onePhase.attempt() : undefined;
+        const alone = state.local ? await this.#local.end() :
+            state.onePhase && !state.commitSent ? await this.#onePhase.attempt() : undefined;
         const outcome = alone ??
-            await (fate.localCommitSent ? this.#onePhase.resolve(links.commitForMs) : this.#commitInTwoPhases(acknowledge));
+            await (state.localCommitSent ? this.#onePhase.resolve(links.commitForMs) : this.#commitInTwoPhases(acknowledge));
         this.#keep(outcome);
         return outcome;
     }
     async #commitInTwoPhases(acknowledge) {
-        const { fate, links: { commitForMs } } = this;
-        if (!fate.commitSent)
+        const { state, links: { commitForMs } } = this;
+        if (!state.commitSent)
             await this.#prepare();
-        fate.rollsBack ||= fate.doomed !== undefined;
-        return fate.rollsBack ? this.#rollBack(commitForMs) : this.#endOwn(acknowledge, new time_js_1.Deadline(commitForMs));
+        state.rollsBack ||= state.doomed !== undefined;
+        return state.rollsBack ? this.#rollBack(commitForMs) : this.#endOwn(acknowledge, new time_js_1.Deadline(commitForMs));
     }
     async #prepare() {
-        const { fate, own } = this;
-        fate.ended = true;
-        const failure = fate.mayCommit() ? await own.prepare(Boolean(fate.obtained?.plan.options.clientKey)) : undefined;
-        if (fate.signal.aborted)
-            fate.doom('CLIENT_ROLLBACK', fate.signal.reason);
+        const { state, own } = this;
+        state.ended = true;
+        const failure = state.mayCommit() ? await own.prepare(Boolean(state.obtained?.plan.options.clientKey)) : undefined;
+        if (state.signal.aborted)
+            state.doom('CLIENT_ROLLBACK', state.signal.reason);
         if (failure)
-            fate.doom('BRANCH_VOTED_NO', failure.error);
+            state.doom('BRANCH_VOTED_NO', failure.error);
     }
     get #violation() {
-        const { gtrid, escapedIn, doomed, final, vanished } = this.fate;
+        const { gtrid, escapedIn, doomed, final, vanished } = this.state;
         if (final?.heuristic)
             return (0, errors_js_1.heuristicOutcome)(gtrid, vanished.length === 1 ? vanished[0]?.resource : undefined);
         return escapedIn === undefined ? undefined : new errors_js_1.AtomicityViolatedError(gtrid, escapedIn, doomed?.error);
@@ -191,13 +191,13 @@ class Ending {
     #keep(outcome) {
         if (outcome.outcome === 'UNKNOWN')
             return;
-        this.fate.final = outcome;
+        this.state.final = outcome;
         this.own.leave();
     }
     async #rollBack(forMs) {
-        if (this.fate.local)
+        if (this.state.local)
             return this.#local.end();
-        if (this.fate.localCommitSent)
+        if (this.state.localCommitSent)
             return this.#onePhase.resolve(forMs);
         await this.own.abandon();
         const outcome = await (this.join ? this.#failJoin(this.join, forMs) : this.#calls.rollback(forMs));
@@ -205,16 +205,16 @@ class Ending {
         return this.#needsVerdict(outcome) ? this.#awaitVerdict() : outcome;
     }
     #needsVerdict({ outcome, applied, heuristic }) {
-        return this.fate.vanished.length > 0 && outcome === 'COMMITTED' && !applied && !heuristic;
+        return this.state.vanished.length > 0 && outcome === 'COMMITTED' && !applied && !heuristic;
     }
     #awaitVerdict() {
         this.own.leave(); // An agent cannot examine a branch that is tied to a live session.
-        return (0, verdict_js_1.awaitVerdict)(this.fate, this.links);
+        return (0, verdict_js_1.awaitVerdict)(this.state, this.links);
     }
     /** Never rejects, not even if the client was closed. */
     async #failJoin(join, forMs) {
         try {
-            const { reply, failure } = await join.fail(this.#violation ?? this.fate.doomed?.error, forMs);
+            const { reply, failure } = await join.fail(this.#violation ?? this.state.doomed?.error, forMs);
             return reply ? (0, outcome_js_1.readReply)(reply) : (0, outcome_js_1.unknownBecause)(failure.message);
         }
         catch (error) {
@@ -243,38 +243,38 @@ class Ending {
         return again.outcome === 'COMMITTED' ? withoutOurs(again) : told;
     }
     async #send(acknowledge, giveUp, committed) {
-        const { fate, own } = this;
-        fate.commitSent = true;
+        const { state, own } = this;
+        state.commitSent = true;
         const { outcome } = await this.#calls.commit({
             acknowledgement: acknowledge === 'decided' ? 'DECIDED' : 'APPLIED',
-            tickets: [...fate.tickets.values(), ...own.tickets], giveUp, committed,
+            tickets: [...state.tickets.values(), ...own.tickets], giveUp, committed,
         });
         return outcome;
     }
     #tell(outcome) {
-        const { fate } = this;
+        const { state } = this;
         if (this.#violation)
             throw this.#violation;
         if (outcome.outcome === 'COMMITTED')
             return outcome;
-        if (outcome.outcome === 'ABORTED' || !fate.commitSent) {
+        if (outcome.outcome === 'ABORTED' || !state.commitSent) {
             // The caller's own signal, given before Commit was sent: as fetch and others tell it.
-            if (fate.signal.aborted && fate.doomed?.error === fate.signal.reason)
-                throw fate.signal.reason;
-            throw fate.abortedError(outcome.abort);
+            if (state.signal.aborted && state.doomed?.error === state.signal.reason)
+                throw state.signal.reason;
+            throw state.abortedError(outcome.abort);
         }
         throw this.#unknown(outcome.outcome === 'EXPIRED' ?
             'it has expired; inspect the databases' : outcome.why);
     }
     #unknown(why = '') {
-        const { gtrid, signal } = this.fate;
-        const advice = this.#onePhase.unprovable || this.fate.local ? 'check the data' :
+        const { gtrid, signal } = this.state;
+        const advice = this.#onePhase.unprovable || this.state.local ? 'check the data' :
             'call client.outcomeOf(error.gtrid, {waitMs: 60000})';
         return new errors_js_1.UnknownOutcomeError(`the outcome of transaction ${gtrid} is not known${why && `: ${why}`}. ` +
             `Do not repeat the work; ${advice}`, gtrid, signal.aborted ? signal.reason : undefined);
     }
     #checkOwner() {
-        const { gtrid, origin } = this.fate;
+        const { gtrid, origin } = this.state;
         if (origin !== 'joined')
             return;
         throw new errors_js_1.AssentError('NOT_ACTIVE', `transaction ${gtrid} was joined: only the client that began it can end it; ` +

@@ -13,7 +13,7 @@ import type { State } from './state.js';
 export declare function checkEnlistOptions(call: string, options: EnlistOptions): void;
 export declare class Enlistments {
     #private;
-    readonly fate: State;
+    readonly state: State;
     readonly links: Links;
     readonly own: OwnBranches;
     readonly operations: Operations;
@@ -32,7 +32,7 @@ export declare class Enlistments {
     suspended: boolean;
     /** It is that of `client.scope`. */
     hasMembers: boolean;
-    constructor(fate: State, links: Links, own: OwnBranches, operations: Operations, usesAgent: (resource: string) => boolean, registration: Registration, promotion?: Promotion | undefined);
+    constructor(state: State, links: Links, own: OwnBranches, operations: Operations, usesAgent: (resource: string) => boolean, registration: Registration, promotion?: Promotion | undefined);
     has(resource: string): boolean;
     /** What `tx.connections` returns. */
     get connections(): Record<string, object>;

@@ -24,7 +24,7 @@ const secondBranch = (resource) => (0, errors_js_1.invalid)(`${resource} already
     'for all its statements');
 const warned = new WeakSet();
 class Enlistments {
-    fate;
+    state;
     links;
     own;
     operations;
@@ -45,8 +45,8 @@ class Enlistments {
     hasMembers = false;
     #lent = new Map();
     #resources = new Set();
-    constructor(fate, links, own, operations, usesAgent, registration, promotion) {
-        this.fate = fate;
+    constructor(state, links, own, operations, usesAgent, registration, promotion) {
+        this.state = state;
         this.links = links;
         this.own = own;
         this.operations = operations;
@@ -69,13 +69,13 @@ class Enlistments {
     /** For `client.begin`. A statement that bypassed the transaction looks like one of another request, so it cannot be
      * refused. */
     warnIfUnreached() {
-        const { fate, links } = this;
-        if (this.reached || fate.origin !== 'begun' || warned.has(links))
+        const { state, links } = this;
+        if (this.reached || state.origin !== 'begun' || warned.has(links))
             return;
         if (this.pools.size === 0 && [...links.attached].every(this.usesAgent))
             return;
         warned.add(links);
-        (0, warnings_js_1.warn)(`transaction ${fate.gtrid} used neither tx.run(work) nor tx.connections: any statement on a pool or a ` +
+        (0, warnings_js_1.warn)(`transaction ${state.gtrid} used neither tx.run(work) nor tx.connections: any statement on a pool or a ` +
             'framework has committed independently of it');
     }
     /** Offers a branch to the application. */
@@ -90,11 +90,11 @@ class Enlistments {
     }
     /** Adds the connection of a scope's member. Only its handle leads to it, never the asynchronous context. */
     addMember(resource, held, modes) {
-        const branch = new own_branch_js_1.OwnBranch(this.fate, resource, this.#registerLate, held);
+        const branch = new own_branch_js_1.OwnBranch(this.state, resource, this.#registerLate, held);
         branch.native = true;
         branch.setModes(modes);
         if (this.has(resource) || this.usesAgent(resource))
-            this.fate.doom('CLIENT_ROLLBACK', secondBranch(resource));
+            this.state.doom('CLIENT_ROLLBACK', secondBranch(resource));
         this.#resources.add(resource);
         this.own.add(branch);
         this.guards.push(branch.guard);
@@ -105,7 +105,7 @@ class Enlistments {
     async offer(resource, source) {
         const pool = this.links.poolOf(source);
         const held = await this.#take(resource, source, pool);
-        const branch = new own_branch_js_1.OwnBranch(this.fate, resource, this.#registerLate, held, pool?.attachments.get(this.links)?.options);
+        const branch = new own_branch_js_1.OwnBranch(this.state, resource, this.#registerLate, held, pool?.attachments.get(this.links)?.options);
         this.own.add(branch);
         await branch.open();
         this.add(branch);
@@ -117,14 +117,14 @@ class Enlistments {
         const enlisted = this.pools.get(pool);
         if (enlisted)
             return enlisted;
-        const { fate } = this;
+        const { state } = this;
         const attached = pool.attachments.get(this.links);
-        const outer = fate.origin === 'begun' &&
-            (0, scope_js_1.findScope)((one) => one.fate.gtrid !== fate.gtrid && !one.fate.ended);
+        const outer = state.origin === 'begun' &&
+            (0, scope_js_1.findScope)((one) => one.state.gtrid !== state.gtrid && !one.state.ended);
         if (attached && !outer)
             return this.#start(attached.resource, pool, pool, attached.options);
         return this.operations.run('a checkout', () => Promise.reject(outer ?
-            (0, scope_js_1.nestedTransaction)(outer.enlistments.fate.gtrid) :
+            (0, scope_js_1.nestedTransaction)(outer.enlistments.state.gtrid) :
             (0, errors_js_1.invalid)('this pool is attached to another Client: share one Client, or wrap the call in outside()')));
     }
     enlist(resource, source, options) {
@@ -139,8 +139,8 @@ class Enlistments {
     #notEnlisted(resource) {
         return (0, borrower_js_1.refusing)(() => {
             const error = (0, errors_js_1.invalid)(`the connection for ${resource} is not enlisted: await tx.enlist, and propagate its error`);
-            if (!this.fate.ended)
-                this.fate.doom('CLIENT_ROLLBACK', error);
+            if (!this.state.ended)
+                this.state.doom('CLIENT_ROLLBACK', error);
             return error;
         });
     }
@@ -151,34 +151,34 @@ class Enlistments {
         return branch;
     }
     async #take(resource, source, pool) {
-        const { fate, promotion } = this;
-        fate.checkTakesWork();
+        const { state, promotion } = this;
+        state.checkTakesWork();
         if (promotion)
             (0, local_sql_js_1.checkResourceName)(resource);
         if (this.has(resource) || this.usesAgent(resource))
             throw secondBranch(resource);
         this.#resources.add(resource);
         // Without a limit, two transactions could wait for each other's pools forever.
-        const waitMs = fate.deadline.left === Infinity ? begin_options_js_1.DEFAULT_TIMEOUT_MS : fate.deadline.left;
-        return connections_js_1.Held.take(resource, source, pool, waitMs, fate.signal, promotion && 'later').catch((error) => {
+        const waitMs = state.deadline.left === Infinity ? begin_options_js_1.DEFAULT_TIMEOUT_MS : state.deadline.left;
+        return connections_js_1.Held.take(resource, source, pool, waitMs, state.signal, promotion && 'later').catch((error) => {
             const lost = (0, driver_errors_js_1.causesOf)(error).find(driver_errors_js_1.isTransientConnectError);
-            const place = { gtrid: fate.gtrid, resource };
+            const place = { gtrid: state.gtrid, resource };
             if (lost)
-                fate.doom('BRANCH_VOTED_NO', (0, driver_errors_js_1.driverFailure)('connecting', lost, place, 'CONNECT'));
+                state.doom('BRANCH_VOTED_NO', (0, driver_errors_js_1.driverFailure)('connecting', lost, place, 'CONNECT'));
             throw error;
         });
     }
     #registerLate = (branch) => this.promotion?.keepsLocal(branch) ? undefined : this.#registerGlobally(branch);
     async #registerGlobally(branch) {
-        const { fate } = this;
+        const { state } = this;
         const { resource, held, modes } = branch;
         try {
             await this.promotion?.run();
             if (this.promotion && modes.readOnly && held.driver.family !== 'custom')
                 return undefined;
-            await held.identify(fate.deadline.left, fate.signal);
+            await held.identify(state.deadline.left, state.signal);
             const registered = await this.registration.register(resource, held, modes.role);
-            fate.checkTakesWork();
+            state.checkTakesWork();
             return registered;
         }
         catch (error) {
@@ -186,14 +186,14 @@ class Enlistments {
         }
     }
     async #enlist(resource, source, pool, options) {
-        const { fate } = this;
+        const { state } = this;
         const held = await this.#take(resource, source, pool);
         let branch;
         try {
             const registered = this.promotion ? this.#registerLate :
                 await this.registration.register(resource, held, options.role);
-            fate.checkTakesWork();
-            branch = new own_branch_js_1.OwnBranch(fate, resource, registered, held, options);
+            state.checkTakesWork();
+            branch = new own_branch_js_1.OwnBranch(state, resource, registered, held, options);
         }
         catch (error) {
             held.release();

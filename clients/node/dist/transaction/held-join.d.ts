@@ -6,12 +6,12 @@ import type { JoinCalls } from './join-calls.js';
 import type { State } from './state.js';
 export declare class HeldJoin {
     #private;
-    readonly fate: State;
+    readonly state: State;
     readonly links: Links;
     readonly calls: JoinCalls;
     readonly own: OwnBranches;
     /** `own`: the prepared branches that are left to this service. */
-    constructor(fate: State, links: Links, calls: JoinCalls, own: OwnBranches);
+    constructor(state: State, links: Links, calls: JoinCalls, own: OwnBranches);
     /** Releases the sessions above the client's limit, and returns the fields of FinishJoin. */
     admit(): Pick<FinishJoinRequest, 'tickets' | 'released'>;
     /** Finishes the branches as the outcome says, and gives their sessions back. */

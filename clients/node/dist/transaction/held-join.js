@@ -12,13 +12,13 @@ const HOLD_MIN_MS = 50;
 const CHECK_INTERVAL_MS = 10;
 const isDecided = (reply) => reply?.outcome === 'COMMITTED' || reply?.outcome === 'ABORTED';
 class HeldJoin {
-    fate;
+    state;
     links;
     calls;
     own;
     /** `own`: the prepared branches that are left to this service. */
-    constructor(fate, links, calls, own) {
-        this.fate = fate;
+    constructor(state, links, calls, own) {
+        this.state = state;
         this.links = links;
         this.calls = calls;
         this.own = own;
@@ -34,14 +34,14 @@ class HeldJoin {
     }
     /** Finishes the branches as the outcome says, and gives their sessions back. */
     async finish(outcome) {
-        const { fate, links: { reports } } = this;
+        const { state, links: { reports } } = this;
         // After a COMMIT whose reply is lost, a release would make the agent take the branch for a lost one.
         const releasing = this.#release(({ guard }) => guard.lost !== undefined);
         const { committed } = await this.own.finish(outcome);
         for (const { resource, finishError } of this.own.all) {
             if (finishError === undefined)
                 continue;
-            (0, warnings_js_1.warn)(`transaction ${fate.gtrid} is ${outcome}, but this service could not finish its branch in ${resource}, ` +
+            (0, warnings_js_1.warn)(`transaction ${state.gtrid} is ${outcome}, but this service could not finish its branch in ${resource}, ` +
                 'and leaves it to the agent', finishError);
         }
         this.#leave(() => true);
@@ -51,13 +51,13 @@ class HeldJoin {
     /** Resolves when no session is held any more, and with `needsOutcome` when the wait for the decision has ended too.
      * Undefined: the outcome is not known. Never rejects. */
     async follow(needsOutcome) {
-        const { fate, links: { activity: { closed }, holding, newer } } = this;
-        if (this.own.all.length === 0 && (!needsOutcome || newer.isOutdated(fate.gtrid)))
+        const { state, links: { activity: { closed }, holding, newer } } = this;
+        if (this.own.all.length === 0 && (!needsOutcome || newer.isOutdated(state.gtrid)))
             return undefined;
         const stop = new signal_js_1.Stop();
         const decision = this.calls.awaitOutcome(needsOutcome ? closed : stop);
         const held = this.#hold(decision).catch((error) => {
-            (0, warnings_js_1.warn)(`the held sessions of transaction ${fate.gtrid} are left to the agents`, error);
+            (0, warnings_js_1.warn)(`the held sessions of transaction ${state.gtrid} are left to the agents`, error);
             this.#leave(() => true);
         });
         holding.running.add(held);
@@ -84,14 +84,14 @@ class HeldJoin {
         await Promise.all(releasing);
     }
     async #conclude({ outcome, heuristic, pending }) {
-        const { fate, links } = this;
+        const { state, links } = this;
         this.own.verify(pending);
         await this.finish(outcome);
-        const verdict = fate.vanished.length > 0 && !heuristic ? await (0, verdict_js_1.awaitVerdict)(fate, links) : undefined;
+        const verdict = state.vanished.length > 0 && !heuristic ? await (0, verdict_js_1.awaitVerdict)(state, links) : undefined;
         if (heuristic || verdict?.heuristic)
-            (0, warnings_js_1.warn)((0, errors_js_1.heuristicOutcome)(fate.gtrid).message);
+            (0, warnings_js_1.warn)((0, errors_js_1.heuristicOutcome)(state.gtrid).message);
         else if (verdict?.why)
-            (0, warnings_js_1.warn)(`transaction ${fate.gtrid} is not known to have committed: ${verdict.why}`);
+            (0, warnings_js_1.warn)(`transaction ${state.gtrid} is not known to have committed: ${verdict.why}`);
     }
     async #release(which) {
         const released = this.#leave(which);

@@ -1,4 +1,4 @@
-import type { Fate } from '../branch/shared-state.js';
+import type { SharedState } from '../branch/shared-state.js';
 import type { Links } from '../branch/links.js';
 import { type AwaitJoinReply, type FinishJoinReply, type FinishJoinRequest, type StartJoinReply, type StartJoinRequest } from '../generated/messages.js';
 import type { Answer } from '../transport/coordinators.js';
@@ -7,10 +7,10 @@ import type { Draft } from '../wire/codec.js';
 export type JoinResult = Draft<Pick<FinishJoinRequest, 'result' | 'resultDropped'>>;
 export declare class JoinCalls {
     #private;
-    readonly fate: Fate;
+    readonly state: SharedState;
     readonly links: Links;
     readonly joinId: `${string}-${string}-${string}-${string}-${string}`;
-    constructor(fate: Fate, links: Links);
+    constructor(state: SharedState, links: Links);
     /** Undefined: the leader is too old to track joins. */
     start(request: Draft<StartJoinRequest>): Promise<StartJoinReply | undefined>;
     finish(request: Draft<FinishJoinRequest>): Promise<Answer<FinishJoinReply>>;

@@ -17,21 +17,21 @@ const RELEASE_FOR_MS = 5000;
 const warned = new WeakSet();
 const mayRepeat = (failure) => (0, failure_js_1.mayAskAgain)(failure) && failure.code !== grpc_js_1.status.ALREADY_EXISTS && failure.code !== grpc_js_1.status.NOT_FOUND;
 class JoinCalls {
-    fate;
+    state;
     links;
     joinId = (0, node_crypto_1.randomUUID)();
     #id;
-    constructor(fate, links) {
-        this.fate = fate;
+    constructor(state, links) {
+        this.state = state;
         this.links = links;
-        this.#id = { gtrid: fate.gtrid, joinId: this.joinId, token: fate.token };
+        this.#id = { gtrid: state.gtrid, joinId: this.joinId, token: state.token };
     }
     /** Undefined: the leader is too old to track joins. */
     async start(request) {
-        const { fate, links } = this;
+        const { state, links } = this;
         const keyWait = new time_js_1.Deadline(links.agents.retryForMs);
         for (const backoff = new time_js_1.Backoff();;) {
-            const { reply, failure } = await this.#call(messages_js_1.StartJoin, { ...request, ...this.#id }, links.beginForMs, fate.signal);
+            const { reply, failure } = await this.#call(messages_js_1.StartJoin, { ...request, ...this.#id }, links.beginForMs, state.signal);
             if (reply)
                 return reply;
             if (failure.code === grpc_js_1.status.UNIMPLEMENTED && !request.key) {
@@ -42,7 +42,7 @@ class JoinCalls {
             }
             if (failure.reason !== 'KEY_IN_USE' || keyWait.left === 0)
                 throw await this.#startError(failure);
-            await (0, time_js_1.sleep)(Math.min(backoff.next(failure.retryDelayMs), keyWait.left), fate.signal);
+            await (0, time_js_1.sleep)(Math.min(backoff.next(failure.retryDelayMs), keyWait.left), state.signal);
         }
     }
     finish(request) {
@@ -60,14 +60,14 @@ class JoinCalls {
     }
     /** Undefined: the leader has not reported an outcome. Never rejects. */
     async awaitOutcome(signal) {
-        const { fate: { gtrid, token, deadline }, links: { commitForMs, newer } } = this;
+        const { state: { gtrid, token, deadline }, links: { commitForMs, newer } } = this;
         const answer = await newer.call(messages_js_1.AwaitJoin, { gtrid, token, waitMs: AWAIT_MS }, { giveUp: new time_js_1.Deadline(deadline.left + commitForMs), waitMs: AWAIT_MS, settled: outcome_js_1.isSettled, mayRepeat, signal })
             .catch(patch_js_1.ignore);
         return answer?.reply;
     }
     /** Leaves these branches to the agents. If the call fails, they wait for the grace period. Never rejects. */
     async release(released) {
-        const { gtrid, token } = this.fate;
+        const { gtrid, token } = this.state;
         await this.#call(messages_js_1.AwaitJoin, { gtrid, token, released }, RELEASE_FOR_MS).catch(patch_js_1.ignore);
     }
     #call(method, request, forMs, signal) {
@@ -75,7 +75,7 @@ class JoinCalls {
     }
     async #startError(failure) {
         const { code, reason, message } = failure;
-        const { gtrid } = this.fate;
+        const { gtrid } = this.state;
         if (code === grpc_js_1.status.UNIMPLEMENTED) {
             return new errors_js_1.AssentError('UNSUPPORTED', 'the coordinator is too old for a join with a key: upgrade it', { gtrid });
         }
@@ -88,7 +88,7 @@ class JoinCalls {
             return (0, failure_js_1.toError)(failure, gtrid);
         const { reply } = await this.links.coordinators.call(messages_js_1.Get, { gtrid }, { giveUp: new time_js_1.Deadline(this.links.beginForMs) });
         const abort = reply?.transaction && (0, outcome_js_1.readTransaction)(reply.transaction).abort;
-        return abort ? this.fate.abortedError(abort) : (0, failure_js_1.toError)(failure, gtrid);
+        return abort ? this.state.abortedError(abort) : (0, failure_js_1.toError)(failure, gtrid);
     }
 }
 exports.JoinCalls = JoinCalls;

@@ -3,23 +3,23 @@ Object.defineProperty(exports, "__esModule", { value: true });
 exports.LocalEnding = void 0;
 const outcome_js_1 = require("../values/outcome.js");
 class LocalEnding {
-    fate;
+    state;
     own;
     #outcome;
-    constructor(fate, own) {
-        this.fate = fate;
+    constructor(state, own) {
+        this.state = state;
         this.own = own;
     }
     /** Commits unless the transaction has failed. Every call gets the first one's outcome. */
     end() { return this.#outcome ??= this.#end(); }
     async #end() {
-        const { fate, own } = this;
-        fate.ended = true;
-        if (fate.signal.aborted)
-            fate.doom('CLIENT_ROLLBACK', fate.signal.reason);
+        const { state, own } = this;
+        state.ended = true;
+        if (state.signal.aborted)
+            state.doom('CLIENT_ROLLBACK', state.signal.reason);
         if (own.firstFailure)
-            fate.doom('BRANCH_VOTED_NO', own.firstFailure.error);
-        const outcome = fate.mayCommit() ? await this.#commit() : 'ABORTED';
+            state.doom('BRANCH_VOTED_NO', own.firstFailure.error);
+        const outcome = state.mayCommit() ? await this.#commit() : 'ABORTED';
         if (outcome !== 'COMMITTED')
             await own.abandon();
         return outcome === 'UNKNOWN' ? (0, outcome_js_1.unknownBecause)(own.firstFailure?.error.message ?? '') :
@@ -27,8 +27,8 @@ class LocalEnding {
     }
     /** Only in the test mode is there more than one. */
     async #commit() {
-        const { fate, own } = this;
-        fate.commitSent = true;
+        const { state, own } = this;
+        state.commitSent = true;
         let kept;
         for (const branch of own.local) {
             const outcome = await branch.commitLocally();
@@ -36,9 +36,9 @@ class LocalEnding {
                 kept = branch.resource;
                 continue;
             }
-            fate.doom('BRANCH_VOTED_NO', branch.failure?.error);
-            fate.escapedIn ??= kept;
-            fate.commitSent = outcome === 'UNKNOWN';
+            state.doom('BRANCH_VOTED_NO', branch.failure?.error);
+            state.escapedIn ??= kept;
+            state.commitSent = outcome === 'UNKNOWN';
             return outcome;
         }
         return 'COMMITTED';

@@ -50,7 +50,7 @@ class Member {
             return { connection: real.connection, release: (closed) => closed || !this.branch ?
                     real.release(closed) : released.promise.then(() => real.release(false)) };
         };
-        const { signal } = this.enlistments.fate;
+        const { signal } = this.enlistments.state;
         const lender = this.keepsConnection ? { ...pool, lease } : pool;
         const held = await connections_js_1.Held.take(this.resource, pool, lender, Infinity, signal, 'later');
         const release = (discard) => {
@@ -87,7 +87,7 @@ class Member {
     #beforeBegin(operation, held, release) {
         const postgres = held.driver.family === 'pg';
         const kind = operation.kind ?? (0, sql_js_1.classifyUnshared)(operation.sql, postgres);
-        if (!release || this.enlistments.fate.ended) {
+        if (!release || this.enlistments.state.ended) {
             release?.(); // Not every framework does so after a failed BEGIN.
             fail(operation, new errors_js_1.AssentError('NOT_ACTIVE', `${this.resource}: the connection is no longer checked out`));
         }
@@ -136,19 +136,19 @@ class Member {
     }
     /** Unless the commit has started, it succeeds, because an error would hide the one that has caused it. */
     #rollBack(operation, branch) {
-        const { fate } = this.enlistments;
-        if (fate.ended && fate.mayCommit() && !this.#over) {
+        const { state } = this.enlistments;
+        if (state.ended && state.mayCommit() && !this.#over) {
             fail(operation, branch.guard.refusal());
             return;
         }
         // An error of the callback will be the cause. Otherwise a flush has failed, or the framework has given up.
-        if (this.stage !== 'threw' && !fate.ended) {
+        if (this.stage !== 'threw' && !state.ended) {
             const { failure, lastFailure } = branch.guard;
             const cause = failure ?? (this.stage === 'returned' && lastFailure?.retryable ? lastFailure : undefined);
-            fate.doom(cause ? 'BRANCH_VOTED_NO' : 'CLIENT_ROLLBACK', cause ??
-                new errors_js_1.AssentError('NOT_ACTIVE', `the transaction on ${this.resource} was rolled back`, { gtrid: fate.gtrid }));
+            state.doom(cause ? 'BRANCH_VOTED_NO' : 'CLIENT_ROLLBACK', cause ??
+                new errors_js_1.AssentError('NOT_ACTIVE', `the transaction on ${this.resource} was rolled back`, { gtrid: state.gtrid }));
         }
-        void (fate.ended ? Promise.resolve() : branch.abandon()).then(() => {
+        void (state.ended ? Promise.resolve() : branch.abandon()).then(() => {
             this.#over = true;
             succeed(operation);
         });

@@ -1,8 +1,8 @@
-import type { Fate } from '../branch/shared-state.js';
+import type { SharedState } from '../branch/shared-state.js';
 export declare class Operations {
     #private;
-    readonly fate: Fate;
-    constructor(fate: Fate);
+    readonly state: SharedState;
+    constructor(state: SharedState);
     run<T>(name: string, work: () => Promise<T>): Promise<T>;
     stream<T>(name: string, items: AsyncIterable<T>): AsyncGenerator<T, void, void>;
     /** Waits for calls whose promises were discarded: no further work can depend on them. A call that other code is

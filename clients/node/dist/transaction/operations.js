@@ -15,14 +15,14 @@ class Watched extends Promise {
     settled() { return super.then(patch_js_1.ignore, patch_js_1.ignore); }
 }
 class Operations {
-    fate;
+    state;
     #running = new Set();
-    constructor(fate) {
-        this.fate = fate;
+    constructor(state) {
+        this.state = state;
     }
     run(name, work) {
         // A late call cannot affect the outcome, so its rejection must stay unhandled if nothing awaits it.
-        if (this.fate.ended)
+        if (this.state.ended)
             return work();
         const result = new Watched((resolve) => {
             resolve(work().catch((error) => { throw this.#failed(error); })
@@ -60,12 +60,12 @@ class Operations {
         const [running] = this.#running;
         if (!running)
             return;
-        this.fate.doom('CLIENT_ROLLBACK', new errors_js_1.AssentError('INVALID_ARGUMENT', `${running.name} was still running at commit: await all work in the transaction's function`, { gtrid: this.fate.gtrid, branchCause: 'STATEMENT_RUNNING' }));
+        this.state.doom('CLIENT_ROLLBACK', new errors_js_1.AssentError('INVALID_ARGUMENT', `${running.name} was still running at commit: await all work in the transaction's function`, { gtrid: this.state.gtrid, branchCause: 'STATEMENT_RUNNING' }));
     }
     #failed(error) {
         // For a StatementError the agent has said whether the branch can continue (keepOnError).
-        if (!this.fate.ended && !(error instanceof errors_js_1.StatementError)) {
-            this.fate.doom((0, errors_js_1.isAccessDenied)(error) ? 'BRANCH_VOTED_NO' : 'CLIENT_ROLLBACK', error);
+        if (!this.state.ended && !(error instanceof errors_js_1.StatementError)) {
+            this.state.doom((0, errors_js_1.isAccessDenied)(error) ? 'BRANCH_VOTED_NO' : 'CLIENT_ROLLBACK', error);
         }
         return error;
     }

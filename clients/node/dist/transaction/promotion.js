@@ -25,15 +25,15 @@ class PromotionPlan extends begin_plan_js_1.BeginPlan {
     }
 }
 class Promotion {
-    fate;
+    state;
     links;
     options;
     /** The gtrid may be revealed. */
     done = false;
     #first;
     #running;
-    constructor(fate, links, options) {
-        this.fate = fate;
+    constructor(state, links, options) {
+        this.state = state;
         this.links = links;
         this.options = options;
     }
@@ -48,15 +48,15 @@ class Promotion {
     run() {
         return this.#running ??= this.#promote().catch((thrown) => {
             const error = thrown instanceof time_js_1.Interrupted ? thrown.reason : thrown;
-            this.fate.doom('CLIENT_ROLLBACK', error);
+            this.state.doom('CLIENT_ROLLBACK', error);
             throw error;
         });
     }
     async #promote() {
-        const { fate } = this;
+        const { state } = this;
         const first = this.#first;
         this.links.needsCluster('a global transaction');
-        fate.checkTakesWork();
+        state.checkTakesWork();
         if (first && !first.modes.readOnly)
             await first.promote(() => this.#begin(first));
         else
@@ -65,28 +65,28 @@ class Promotion {
         this.done = true;
     }
     async #begin(first) {
-        const { fate, links, options } = this;
-        const { left } = fate.deadline;
+        const { state, links, options } = this;
+        const { left } = state.deadline;
         if (left === 0)
-            fate.expire();
-        fate.checkTakesWork();
+            state.expire();
+        state.checkTakesWork();
         const timeoutMs = left === Infinity ? undefined : left;
         const obtained = await this.#obtain(new PromotionPlan(links, { ...options, timeoutMs }, first));
         const { gtrid, token, branches } = obtained.begun.reply;
-        if (fate.ended) { // It was rolled back meanwhile, as a local transaction.
+        if (state.ended) { // It was rolled back meanwhile, as a local transaction.
             links.coordinators.call(messages_js_1.Rollback, { gtrid, token }, { giveUp: new time_js_1.Deadline(reports_js_1.REPORT_FOR_MS) }).catch(patch_js_1.ignore);
         }
         else {
-            fate.adopt(obtained);
-            fate.pinned = fate.enforcesDeadline = true;
-            fate.deadline = new time_js_1.Deadline(Math.min(fate.deadline.left, obtained.remainingMs));
+            state.adopt(obtained);
+            state.pinned = state.enforcesDeadline = true;
+            state.deadline = new time_js_1.Deadline(Math.min(state.deadline.left, obtained.remainingMs));
         }
-        fate.checkTakesWork();
+        state.checkTakesWork();
         return branches[0];
     }
     /** A waiting promotion holds a connection and locks, so only one waits during an outage. */
     async #obtain(plan) {
-        const { fate: { gtrid, signal }, links } = this;
+        const { state: { gtrid, signal }, links } = this;
         const probes = links.coordinators.leaderless;
         const unavailable = (why) => new errors_js_1.AssentError('UNAVAILABLE', `the transaction could not become global: ${why}`, { gtrid, retryable: true });
         if (probes && probing.has(links))

@@ -4,11 +4,11 @@ import type { Links } from '../branch/links.js';
 import type { State } from './state.js';
 export declare class Registration {
     #private;
-    readonly fate: State;
+    readonly state: State;
     readonly links: Links;
     readonly joinId: string | undefined;
     /** `joinId` is set if the coordinator tracks this join. */
-    constructor(fate: State, links: Links, joinId: string | undefined);
+    constructor(state: State, links: Links, joinId: string | undefined);
     /** Only the agent checks `role`. Rejects with an AssentError, or Interrupted. */
     register(resource: string, held: Held, role: string | undefined): Promise<Registered>;
 }

@@ -12,33 +12,34 @@ const errors_js_1 = require("../values/errors.js");
 const time_js_1 = require("../values/time.js");
 const begin_again_js_1 = require("./begin-again.js");
 class Registration {
-    fate;
+    state;
     links;
     joinId;
     #first;
     /** `joinId` is set if the coordinator tracks this join. */
-    constructor(fate, links, joinId) {
-        this.fate = fate;
+    constructor(state, links, joinId) {
+        this.state = state;
         this.links = links;
         this.joinId = joinId;
     }
     /** Only the agent checks `role`. Rejects with an AssentError, or Interrupted. */
     async register(resource, held, role) {
-        const { fate, links } = this;
+        const { state, links } = this;
         if (!this.#first && !role) {
-            const registered = await (this.#first = (0, begin_again_js_1.beginAgain)(fate, resource, held));
+            const registered = await (this.#first = (0, begin_again_js_1.beginAgain)(state, resource, held));
             if (registered)
                 return registered;
         }
         await this.#first;
-        fate.pinned = true;
-        const untracked = fate.origin === 'joined' && this.joinId === undefined;
-        const added = role || untracked || links.newer.isOutdated(fate.gtrid) ? undefined : await this.#add(resource, held);
+        state.pinned = true;
+        const untracked = state.origin === 'joined' && this.joinId === undefined;
+        const added = role || untracked || links.newer.isOutdated(state.gtrid) ? undefined :
+            await this.#add(resource, held);
         return added ?? this.#enlist(resource, held, role);
     }
     /** Undefined: the agent must enlist it. */
     async #add(resource, { pool, session }) {
-        const { fate: { gtrid, token, origin, deadline, signal }, links: { agents, holding }, joinId } = this;
+        const { state: { gtrid, token, origin, deadline, signal }, links: { agents, holding }, joinId } = this;
         const finisher = origin !== 'joined' || (pool && holding.max > 0) ? 'APP' : 'AGENT';
         const appHeld = finisher === 'APP' ? session.describeVoter(gtrid, resource) : session.describe(finisher);
         const giveUp = new time_js_1.Deadline(Math.min(agents.retryForMs, deadline.left + agents_js_1.DEADLINE_SLACK_MS));
@@ -55,18 +56,18 @@ class Registration {
         throw this.#failed((0, work_failure_js_1.readFailure)(failure, false, agents.retryForMs, { gtrid, resource }));
     }
     async #enlist(resource, { session }, role) {
-        const { fate, links } = this;
-        const finisher = fate.origin === 'joined' ? 'AGENT' : 'APP';
+        const { state, links } = this;
+        const finisher = state.origin === 'joined' ? 'AGENT' : 'APP';
         const { reply, failed } = await links.agents.first(messages_js_1.Enlist, {
-            gtrid: fate.gtrid, resource, openId: (0, node_crypto_1.randomUUID)(), appHeld: session.describe(finisher), role, token: fate.token,
-        }, resource, fate);
+            gtrid: state.gtrid, resource, openId: (0, node_crypto_1.randomUUID)(), appHeld: session.describe(finisher), role, token: state.token,
+        }, resource, state);
         if (failed)
             throw this.#failed(failed);
         return { ...reply, finisher };
     }
     #failed({ dooms, error }) {
         if (dooms)
-            this.fate.doom(dooms, error);
+            this.state.doom(dooms, error);
         return error;
     }
 }

@@ -1,11 +1,11 @@
 import { Deadline } from '../values/time.js';
-/** What came of one attempt. `passes`: nothing was kept, and another one may well succeed. */
+/** The result of one attempt. `transient`: nothing was kept, and another attempt may succeed. */
 export type Run<T> = {
     readonly result: T | undefined;
 } | FailedRun;
 export interface FailedRun {
     readonly error: unknown;
-    readonly passes: boolean;
+    readonly transient: boolean;
     readonly notBegun?: boolean;
 }
 export declare function retryDeadline({ retryForMs }: {

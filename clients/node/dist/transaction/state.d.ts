@@ -1,7 +1,7 @@
-import { Fate } from '../branch/shared-state.js';
+import { SharedState } from '../branch/shared-state.js';
 import type { Outcome } from '../values/outcome.js';
 import type { Obtained } from './begin-calls.js';
-export declare class State extends Fate {
+export declare class State extends SharedState {
     #private;
     /** Once a Rollback was sent, a later Commit must not be: work may be missing. */
     rollsBack: boolean;

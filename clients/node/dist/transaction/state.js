@@ -3,7 +3,7 @@ Object.defineProperty(exports, "__esModule", { value: true });
 exports.State = void 0;
 // The state of a transaction in this process: how it was begun, and how far its commit has come.
 const shared_state_js_1 = require("../branch/shared-state.js");
-class State extends shared_state_js_1.Fate {
+class State extends shared_state_js_1.SharedState {
     /** Once a Rollback was sent, a later Commit must not be: work may be missing. */
     rollsBack = false;
     /** Commit was sent: from then on the outcome is the coordinators' to tell. */

@@ -28,7 +28,7 @@ class Transaction {
     #openId;
     #opens = 0;
     #ending;
-    #fate;
+    #state;
     #links;
     #operations;
     #promotion;
@@ -40,22 +40,22 @@ class Transaction {
     /** @internal */
     enlistments;
     /** @internal */
-    constructor(fate, links, own, join, promotion) {
-        this.#fate = fate;
+    constructor(state, links, own, join, promotion) {
+        this.#state = state;
         this.#links = links;
-        this.#ending = new ending_js_1.Ending(fate, links, own, join);
-        this.#operations = new operations_js_1.Operations(fate);
-        this.hooks = new commit_hooks_js_1.CommitHooks(fate, links);
+        this.#ending = new ending_js_1.Ending(state, links, own, join);
+        this.#operations = new operations_js_1.Operations(state);
+        this.hooks = new commit_hooks_js_1.CommitHooks(state, links);
         this.#promotion = promotion;
-        this.enlistments = new enlistments_js_1.Enlistments(fate, links, own, this.#operations, (resource) => this.#branches.has(resource), new registration_js_1.Registration(fate, links, join?.joinId), promotion);
+        this.enlistments = new enlistments_js_1.Enlistments(state, links, own, this.#operations, (resource) => this.#branches.has(resource), new registration_js_1.Registration(state, links, join?.joinId), promotion);
     }
     /** The global transaction ID. Store it before the commit if another process may have to query the outcome. */
     get gtrid() {
         if (this.#promotion?.done === false) {
             throw (0, errors_js_1.invalid)('this transaction is still local, and has no gtrid or context: await tx.promote() first');
         }
-        this.#fate.pinned = true;
-        return this.#links.testMode ? context_js_1.TEST_GTRID : this.#fate.gtrid;
+        this.#state.pinned = true;
+        return this.#links.testMode ? context_js_1.TEST_GTRID : this.#state.gtrid;
     }
     /** Makes a local transaction global, so that `gtrid`, `context` and `headers` can be read. A second database does
      * so by itself. If it fails, the transaction can only roll back. */
@@ -69,21 +69,21 @@ class Transaction {
     }
     /** The W3C Trace Context header for child spans. Empty if the transaction began without one. */
     get traceparent() {
-        const traceparent = this.#fate.obtained?.traceparent ?? '';
+        const traceparent = this.#state.obtained?.traceparent ?? '';
         if (traceparent)
-            this.#fate.pinned = true;
+            this.#state.pinned = true;
         return traceparent;
     }
     /** A transaction with this `clientKey` has already committed: there is nothing to do. */
-    get alreadyCommitted() { return this.#fate.origin === 'committed-before'; }
+    get alreadyCommitted() { return this.#state.origin === 'committed-before'; }
     /** The time left until the transaction times out and is rolled back. Infinity while it has no timeout. */
-    get remainingMs() { return this.#fate.deadline.left; }
+    get remainingMs() { return this.#state.deadline.left; }
     /** The value of the header `assent-transaction`, which a called service passes to `client.join`. With an access
      * policy it contains a secret: don't log it. */
     get context() {
-        this.#fate.noteOtherWork();
+        this.#state.noteOtherWork();
         const remainingMs = this.remainingMs === Infinity ? begin_options_js_1.DEFAULT_TIMEOUT_MS : this.remainingMs;
-        return (0, context_js_1.writeContext)({ gtrid: this.gtrid, remainingMs, token: this.#fate.token });
+        return (0, context_js_1.writeContext)({ gtrid: this.gtrid, remainingMs, token: this.#state.token });
     }
     get headers() { return { [context_js_1.TRANSACTION_HEADER]: this.context }; }
     /** The enlisted connections by resource, including those checked out from pools. */
@@ -137,20 +137,20 @@ class Transaction {
     /** Takes a named lock until the transaction has ended in every database, and returns its fencing token. */
     lock(name, options = {}) {
         return this.#operations.run('a request for a named lock', async () => {
-            this.#fate.checkTakesWork();
+            this.#state.checkTakesWork();
             if (this.#promotion)
                 await this.#promotion.run();
-            this.#fate.noteOtherWork();
+            this.#state.noteOtherWork();
             // The previous transaction holds its locks until its branches are reported.
             await this.#links.reports.flush();
-            return (0, locks_js_1.acquire)(this.#links, name, { gtrid: this.gtrid }, options, this.#fate.signal, this.#fate.token);
+            return (0, locks_js_1.acquire)(this.#links, name, { gtrid: this.gtrid }, options, this.#state.signal, this.#state.token);
         });
     }
     /** Runs `hook` after the global commit, outside the transaction. An error of the hook becomes a process warning. */
     afterCommit(hook) {
         if (typeof hook !== 'function')
             throw (0, errors_js_1.invalid)(`afterCommit: the hook is of type ${typeof hook}; pass a function`);
-        this.#fate.checkTakesWork();
+        this.#state.checkTakesWork();
         this.hooks.add(hook);
     }
     /** For `client.begin`: pools and frameworks that `work` uses take part in this transaction. If `work` throws, the
@@ -173,9 +173,9 @@ class Transaction {
     }
     /** Prevents the commit, regardless of later calls. */
     async rollbackOnly(why) {
-        this.#fate.doom('CLIENT_ROLLBACK', new errors_js_1.AssentError('ABORTED', why, { gtrid: this.#fate.gtrid }));
+        this.#state.doom('CLIENT_ROLLBACK', new errors_js_1.AssentError('ABORTED', why, { gtrid: this.#state.gtrid }));
         // Who began it may not hear of it otherwise.
-        if (this.#fate.origin === 'joined')
+        if (this.#state.origin === 'joined')
             await this.#ending.rollback();
     }
     /** Commits in all databases or in none, retrying after lost replies, restarts and leader changes. Throws
@@ -192,10 +192,10 @@ class Transaction {
         return this.#commit(options);
     }
     async #commit(options) {
-        if (this.#fate.origin !== 'joined')
+        if (this.#state.origin !== 'joined')
             await this.#endWork();
         const outcome = await this.#ending.commit(options).catch((error) => {
-            if (error instanceof errors_js_1.UnknownOutcomeError && !this.#fate.local)
+            if (error instanceof errors_js_1.UnknownOutcomeError && !this.#state.local)
                 this.hooks.runWhenCommitted();
             this.hooks.close();
             throw error;
@@ -218,7 +218,7 @@ class Transaction {
         this.hooks.close();
     }
     /** @internal Commit was sent, whatever came of it. */
-    get commitSent() { return this.#fate.commitSent; }
+    get commitSent() { return this.#state.commitSent; }
     /** @internal The function of the transaction threw: rolls back, and answers what to throw. */
     giveUp(error) { return this.#ending.giveUp(error); }
     /** @internal */
@@ -228,11 +228,11 @@ class Transaction {
     }
     /** @internal For the test mode, in which frameworks commit by themselves. */
     checkMayCommit() {
-        if (this.#fate.signal.aborted)
-            throw this.#fate.signal.reason;
+        if (this.#state.signal.aborted)
+            throw this.#state.signal.reason;
         if (this.remainingMs === 0)
-            this.#fate.expire();
-        this.#fate.checkTakesWork();
+            this.#state.expire();
+        this.#state.checkTakesWork();
     }
     #refuseInScope(method) {
         if (!this.enlistments.hasMembers || this.#runningFunctions === 0)
@@ -268,27 +268,27 @@ class Transaction {
         }
     }
     #checkComplete() {
-        if (this.#fate.signal.aborted)
-            this.#fate.doom('CLIENT_ROLLBACK', this.#fate.signal.reason);
+        if (this.#state.signal.aborted)
+            this.#state.doom('CLIENT_ROLLBACK', this.#state.signal.reason);
         for (const guard of this.enlistments.guards)
             guard.checkComplete();
         this.#operations.checkComplete();
     }
     /** Stops accepting work. */
     async #endWork() {
-        if (this.#fate.ended)
+        if (this.#state.ended)
             return;
         this.enlistments.warnIfUnreached();
         if (this.workChecked)
             this.#checkComplete();
         else
             await this.checkWork();
-        if (this.#fate.enforcesDeadline && this.remainingMs === 0)
-            this.#fate.expire();
+        if (this.#state.enforcesDeadline && this.remainingMs === 0)
+            this.#state.expire();
         // A branch that is prepared now would keep its locks until the deadline.
         if (this.#links.activity.closed.aborted)
-            this.#fate.doom('CLIENT_ROLLBACK', (0, activity_js_1.clientClosed)());
-        this.#fate.ended = true;
+            this.#state.doom('CLIENT_ROLLBACK', (0, activity_js_1.clientClosed)());
+        this.#state.ended = true;
     }
     async #execute(resource, statements, { keepOnError, last = false }) {
         if (this.#promotion)
@@ -323,8 +323,8 @@ class Transaction {
             if (this.enlistments.has(resource)) {
                 throw (0, errors_js_1.invalid)(`${resource} uses an enlisted connection: use tx.connections.${resource}`);
             }
-            this.#fate.noteOtherWork();
-            branch = new agent_branch_js_1.AgentBranch(resource, options, this.#fate, this.#links, () => this.#nextOpenId());
+            this.#state.noteOtherWork();
+            branch = new agent_branch_js_1.AgentBranch(resource, options, this.#state, this.#links, () => this.#nextOpenId());
             this.#branches.set(resource, branch);
         }
         return branch;

@@ -1,10 +1,10 @@
-import type { Fate } from '../branch/shared-state.js';
+import type { SharedState } from '../branch/shared-state.js';
 import type { Links } from '../branch/links.js';
 import { type GetReply, type GetRequest } from '../generated/messages.js';
 import { type Outcome } from '../values/outcome.js';
 /** Undefined: the outcome, or the end of a vanished branch, is not known yet. */
-export declare function verdictIn({ transaction }: GetReply, { vanished }: Fate): Outcome | undefined;
+export declare function verdictIn({ transaction }: GetReply, { vanished }: SharedState): Outcome | undefined;
 /** The agent must not take the absence of a vanished branch for this client's commit. */
-export declare const verdictRequest: ({ gtrid, vanished }: Fate) => GetRequest;
+export declare const verdictRequest: ({ gtrid, vanished }: SharedState) => GetRequest;
 /** Never rejects. */
-export declare function awaitVerdict(fate: Fate, { coordinators, commitForMs }: Links): Promise<Outcome>;
+export declare function awaitVerdict(state: SharedState, { coordinators, commitForMs }: Links): Promise<Outcome>;

@@ -24,8 +24,8 @@ function verdictIn({ transaction }, { vanished }) {
 const verdictRequest = ({ gtrid, vanished }) => ({ gtrid, missing: vanished.map(({ gid }) => gid) });
 exports.verdictRequest = verdictRequest;
 /** Never rejects. */
-async function awaitVerdict(fate, { coordinators, commitForMs }) {
-    const answer = await coordinators.call(messages_js_1.Get, (0, exports.verdictRequest)(fate), { giveUp: new time_js_1.Deadline(commitForMs), settled: (reply) => verdictIn(reply, fate) !== undefined }).catch(patch_js_1.ignore);
-    const resources = fate.vanished.map(({ resource }) => resource).join(', ');
-    return (answer?.reply && verdictIn(answer.reply, fate)) ?? (0, outcome_js_1.unknownBecause)(`another session has ended its prepared branch in ${resources}, and the agent has not confirmed the commit`);
+async function awaitVerdict(state, { coordinators, commitForMs }) {
+    const answer = await coordinators.call(messages_js_1.Get, (0, exports.verdictRequest)(state), { giveUp: new time_js_1.Deadline(commitForMs), settled: (reply) => verdictIn(reply, state) !== undefined }).catch(patch_js_1.ignore);
+    const resources = state.vanished.map(({ resource }) => resource).join(', ');
+    return (answer?.reply && verdictIn(answer.reply, state)) ?? (0, outcome_js_1.unknownBecause)(`another session has ended its prepared branch in ${resources}, and the agent has not confirmed the commit`);
 }

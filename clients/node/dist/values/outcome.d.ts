@@ -38,7 +38,7 @@ export declare const wordOf: (outcome: OutcomeName) => OutcomeWord;
 export declare const isSettled: ({ outcome }: {
     outcome: OutcomeName;
 }) => boolean;
-export declare function abortPasses({ reason, branchCause }: Pick<Abort, 'reason' | 'branchCause'>): boolean;
+export declare function isTransientAbort({ reason, branchCause }: Pick<Abort, 'reason' | 'branchCause'>): boolean;
 /** Of Commit, Batch, Rollback or the calls of a join. */
 export declare function readReply(reply: CommitReply | RollbackReply): Outcome;
 /** Of Get. */

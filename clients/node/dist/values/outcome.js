@@ -1,7 +1,7 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
 exports.isSettled = exports.wordOf = exports.unknownBecause = exports.UNKNOWN = void 0;
-exports.abortPasses = abortPasses;
+exports.isTransientAbort = isTransientAbort;
 exports.readReply = readReply;
 exports.readTransaction = readTransaction;
 // What became of a transaction, as the coordinators tell it.
@@ -14,7 +14,7 @@ const wordOf = (outcome) => outcome === 'UNSPECIFIED' ? 'UNKNOWN' : outcome;
 exports.wordOf = wordOf;
 const isSettled = ({ outcome }) => (0, exports.wordOf)(outcome) !== 'UNKNOWN';
 exports.isSettled = isSettled;
-function abortPasses({ reason, branchCause }) {
+function isTransientAbort({ reason, branchCause }) {
     switch (reason) {
         case 'DEADLINE_PASSED':
         case 'PREPARE_TIMEOUT':

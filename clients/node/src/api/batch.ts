@@ -118,8 +118,8 @@ export class BatchCall {
         this.#lost = true;
         resolveBy ??= new Deadline(request.clientKey ? commitForMs : 0);
       }
-      const passes = !hadNoEffect(failure) || failure.reason === 'KEY_IN_USE' || mayBeginAgain(failure);
-      return passes && !isTooLarge(failure) && (resolveBy ?? beginBy).left > 0;
+      const transient = !hadNoEffect(failure) || failure.reason === 'KEY_IN_USE' || mayBeginAgain(failure);
+      return transient && !isTooLarge(failure) && (resolveBy ?? beginBy).left > 0;
     };
     const {reply, endpoint, failure} = await coordinators.call(Batch, request,
       {giveUp: new Deadline(Infinity), waitMs, mayRepeat, signal, headers, group: ANY_GROUP})

@@ -46,7 +46,7 @@ export const TRANSACTION_OPTIONS: OptionTypes<TransactionOptions> =
   {...BEGIN_OPTIONS, attempts: 'any', acknowledge: 'string'};
 const RUN_OPTIONS: OptionTypes<RunOptions> = {...BEGIN_OPTIONS, retryForMs: 'any', acknowledge: 'string'};
 
-const abortPasses = (error: unknown): boolean => error instanceof AbortedError && error.retryable;
+const isRetryableAbort = (error: unknown): boolean => error instanceof AbortedError && error.retryable;
 
 type Work<Own extends Connections, T> = (tx: Transaction<Own>) => T | PromiseLike<T>;
 
@@ -96,7 +96,7 @@ export abstract class CoreClient {
       throw invalid(`attempts is ${String(options.attempts)}: pass a count, such as 3`);
     }
     let left = options.attempts ?? 1;
-    return this.#repeat(options, next, ({passes}) => left-- > 1 && passes);
+    return this.#repeat(options, next, ({transient}) => left-- > 1 && transient);
   }
 
   /** As `transaction`, but retries after transient errors for `retryForMs`, which outlasts a database switchover. */
@@ -111,8 +111,8 @@ export abstract class CoreClient {
     checkAcknowledge(options);
     const {connections = {}} = options;
     const giveUp = retryDeadline(options);
-    return this.#repeat(options, () => ({work}), ({error, passes, notBegun}) =>
-      (passes || (notBegun === true && error instanceof AssentError && error.retryable)) && giveUp.left > 0 &&
+    return this.#repeat(options, () => ({work}), ({error, transient, notBegun}) =>
+      (transient || (notBegun === true && error instanceof AssentError && error.retryable)) && giveUp.left > 0 &&
       !Object.values<object>(connections).some((source) => closedConnections.has(source)));
   }
 
@@ -134,8 +134,8 @@ export abstract class CoreClient {
     const call = await BatchCall.create(this.#links, statements, options);
     const giveUp = retryDeadline(options);
     const attempt = (): Promise<Run<Result<Row>[]>> => call.run<Row>().then((result) => ({result}),
-      (error: unknown) => ({error, passes: error instanceof AssentError && error.retryable}));
-    return repeat(attempt, options.signal, ({passes}) => passes && giveUp.left > 0)
+      (error: unknown) => ({error, transient: error instanceof AssentError && error.retryable}));
+    return repeat(attempt, options.signal, ({transient}) => transient && giveUp.left > 0)
       .catch((error: unknown) => { throw call.finalError(error); });
   }
 
@@ -169,16 +169,17 @@ export abstract class CoreClient {
       } catch (thrown) {
         const error = await tx.giveUp(thrown);
         // A function that has committed by hand must not run again.
-        if (tx.commitSent || error instanceof AtomicityViolatedError) return {error, passes: false};
-        const passes = abortPasses(error) || isTransientError('STATEMENT', error) || tx.causedByTransient(error);
-        return {error, passes};
+        if (tx.commitSent || error instanceof AtomicityViolatedError) return {error, transient: false};
+        const transient = isRetryableAbort(error) || isTransientError('STATEMENT', error) ||
+          tx.causedByTransient(error);
+        return {error, transient};
       }
       await tx.commitIn(task, options);
       return {result};
     } catch (error) {
       // Without a transaction it was a pool that had no connection to lend.
-      const passes = abortPasses(error) || (!tx && causesOf(error).some(isTransientConnectError));
-      return {error, passes, notBegun: !tx};
+      const transient = isRetryableAbort(error) || (!tx && causesOf(error).some(isTransientConnectError));
+      return {error, transient, notBegun: !tx};
     } finally {
       await tx?.close();
     }

@@ -76,20 +76,20 @@ async function runJoin<T, Own extends Connections>(links: Links, task: Task, con
   if (key === '') throw invalid('the idempotency key is empty: pass a key that identifies the request, or none');
   const {gtrid, remainingMs, token} = readContext(context);
   if (links.testMode) return outside(() => runAlone(links, work, {connections, signal}));
-  const fate = new State(gtrid, token, new Deadline(remainingMs), 'joined', signal);
-  const calls = new JoinCalls(fate, links);
+  const state = new State(gtrid, token, new Deadline(remainingMs), 'joined', signal);
+  const calls = new JoinCalls(state, links);
   const started = await calls.start({key: key ?? '', fingerprint, label}).catch((error: unknown) => {
-    fate.forgetSignal();
+    state.forgetSignal();
     return rethrowInterrupted(error);
   });
   if (started?.alreadyFinished) {
-    fate.forgetSignal();
+    state.forgetSignal();
     return restore(started, gtrid, key) as T;
   }
   // The header may be old by the time a retry arrives.
-  if (started?.remainingMs) fate.deadline = new Deadline(Math.min(started.remainingMs, fate.deadline.left));
-  task.deadline = new Deadline(fate.deadline.left + DEADLINE_SLACK_MS);
-  const tx = new Transaction<Own>(fate, links, new OwnBranches(), started && calls);
+  if (started?.remainingMs) state.deadline = new Deadline(Math.min(started.remainingMs, state.deadline.left));
+  task.deadline = new Deadline(state.deadline.left + DEADLINE_SLACK_MS);
+  const tx = new Transaction<Own>(state, links, new OwnBranches(), started && calls);
   try {
     for (const [resource, source] of Object.entries(connections ?? {})) await tx.enlist(resource, source);
     const result = await tx.runFunction(work);

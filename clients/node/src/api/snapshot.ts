@@ -39,10 +39,11 @@ export async function snapshot<T>(links: Links, task: Task, resources: readonly 
   const obtained = await obtain(new BeginPlan(links, options, new Map(), resources), links.beginForMs, signal)
     .catch((error: unknown) => { throw error instanceof Interrupted ? error.reason : error; });
   const {gtrid, token, isolation} = obtained.begun.reply;
-  const fate = new State(gtrid, token, new Deadline(obtained.remainingMs), 'begun', signal);
-  fate.adopt(obtained);
-  task.deadline = fate.deadline;
-  const tx = new Transaction(fate, {...links, commitForMs: Math.min(links.commitForMs, END_FOR_MS)}, new OwnBranches());
+  const state = new State(gtrid, token, new Deadline(obtained.remainingMs), 'begun', signal);
+  state.adopt(obtained);
+  task.deadline = state.deadline;
+  const tx = new Transaction(state, {...links, commitForMs: Math.min(links.commitForMs, END_FOR_MS)},
+    new OwnBranches());
   tx.enlistments.reached = true;
   try {
     if (isolation !== 'SNAPSHOT') throw invalid(NO_ISOLATION);

@@ -12,7 +12,7 @@ import {checkIsolation, checkOptions, type Isolation, type OptionTypes} from '..
 import {needKind, toValues} from '../values/parameters.js';
 import {Interrupted} from '../values/time.js';
 import type {Draft, Method} from '../wire/codec.js';
-import type {Fate} from './shared-state.js';
+import type {SharedState} from './shared-state.js';
 import type {Links} from './links.js';
 
 /** Options of the transaction's branch in one database. */
@@ -51,7 +51,7 @@ export class AgentBranch {
   #last: Promise<unknown> = Promise.resolve();
   #agent: Agent | undefined;  // The one that has opened it.
 
-  constructor(readonly resource: string, readonly options: BranchOptions, readonly fate: Fate,
+  constructor(readonly resource: string, readonly options: BranchOptions, readonly state: SharedState,
     readonly links: Links, readonly nextOpenId: () => string) {
     check(options);
   }
@@ -78,7 +78,7 @@ export class AgentBranch {
       }
       this.#prepared = last;
       if (verdict?.refusal) throw this.#fail(readRefusal(verdict.refusal, this.#place));
-      if (verdict?.ticket) this.fate.tickets.set(verdict.ticket.gid, verdict.ticket);
+      if (verdict?.ticket) this.state.tickets.set(verdict.ticket.gid, verdict.ticket);
       return results;
     });
   }
@@ -107,8 +107,8 @@ export class AgentBranch {
     const tooLarge = sizeProblem(request);
     if (tooLarge) throw new AssentError('LIMIT', `${this.resource}: ${tooLarge}`, this.#place);
     const {channel} = this.#agent as Agent;
-    const timeoutMs = this.fate.deadline.left + DEADLINE_SLACK_MS;
-    const parts = channel.stream(ExecuteStream, request, {timeoutMs, signal: this.fate.signal});
+    const timeoutMs = this.state.deadline.left + DEADLINE_SLACK_MS;
+    const parts = channel.stream(ExecuteStream, request, {timeoutMs, signal: this.state.signal});
     let columns: readonly Column[] = [];
     let begun = false;
     let end: ExecutePart | undefined;
@@ -136,7 +136,7 @@ export class AgentBranch {
       }
     } finally {
       // Of a loop that was left early.
-      while (!end && !this.fate.doomed && !this.fate.signal.aborted && await next()) continue;
+      while (!end && !this.state.doomed && !this.state.signal.aborted && await next()) continue;
     }
     if (refused) throw refused;
     if (!end) {
@@ -155,15 +155,15 @@ export class AgentBranch {
     if (needKind(parameters)) {
       // An agent that does not serve the resource says so best.
       if (!kinds.knows(this.resource) && this.#gid === undefined) await this.#open([], false);
-      postgres = await kinds.isPostgres(this.resource, this.fate.gtrid);
+      postgres = await kinds.isPostgres(this.resource, this.state.gtrid);
     }
     return {sql, parameters: toValues(parameters, {postgres, dates}), keepOnError};
   }
 
   async #open(statements: Draft<Statement>[], prepare: boolean): Promise<Answered> {
-    const {isolation, readOnly = this.fate.isSnapshot, lockTimeoutMs} = this.options;
+    const {isolation, readOnly = this.state.isSnapshot, lockTimeoutMs} = this.options;
     const reply = await this.#call(Open, {
-      gtrid: this.fate.gtrid, resource: this.resource, openId: this.nextOpenId(), token: this.fate.token,
+      gtrid: this.state.gtrid, resource: this.resource, openId: this.nextOpenId(), token: this.state.token,
       isolation, readOnly, lockTimeoutMs, statements, prepare,
     });
     this.#gid = reply.gid;
@@ -180,8 +180,8 @@ export class AgentBranch {
   async #call<Request, Reply>(method: Method<Request, Reply>, request: Draft<Request>): Promise<Reply> {
     try {
       const {reply, failed, agent} = this.#agent === undefined ?
-        await this.links.agents.first(method, request, this.resource, this.fate) :
-        {...await this.#agent.work(method, request, this.resource, this.fate), agent: this.#agent};
+        await this.links.agents.first(method, request, this.resource, this.state) :
+        {...await this.#agent.work(method, request, this.resource, this.state), agent: this.#agent};
       if (failed) throw this.#fail(failed);
       this.#agent = agent;
       return reply;
@@ -192,7 +192,7 @@ export class AgentBranch {
 
   #inTurn<T>(work: () => Promise<T>): Promise<T> {
     const done = this.#last.then(() => {
-      this.fate.checkTakesWork();
+      this.state.checkTakesWork();
       if (this.#prepared) {
         throw new AssentError('NOT_ACTIVE', `${this.resource} accepts no more statements in this transaction ` +
           'after one with {last: true}', this.#place);
@@ -203,17 +203,17 @@ export class AgentBranch {
     return done;
   }
 
-  get #place(): {gtrid: string; resource: string} { return {gtrid: this.fate.gtrid, resource: this.resource}; }
+  get #place(): {gtrid: string; resource: string} { return {gtrid: this.state.gtrid, resource: this.resource}; }
 
   #fail({error, dooms}: WorkFailure): AssentError {
-    if (dooms) this.fate.doom(dooms, error);
+    if (dooms) this.state.doom(dooms, error);
     return error;
   }
 
   /** What the caller's signal ended may have been done. */
   #interrupted(error: unknown): unknown {
     if (!(error instanceof Interrupted)) return error;
-    this.fate.doom('CLIENT_ROLLBACK', error.reason);
+    this.state.doom('CLIENT_ROLLBACK', error.reason);
     return error.reason;
   }
 }

@@ -160,9 +160,9 @@ export class Held {
   /** From now on, calls that are made directly on the connection go to its guard. */
   admit(guard: Guard): void {
     this.#guard = guard;
-    if (this.#usedEarly) guard.fate.doom('CLIENT_ROLLBACK', this.#usedEarly);
+    if (this.#usedEarly) guard.state.doom('CLIENT_ROLLBACK', this.#usedEarly);
     const newUser = refusing(() => invalid('this connection was returned to its pool during transaction ' +
-      `${guard.fate.gtrid}: call done() after that transaction`));
+      `${guard.state.gtrid}: call done() after that transaction`));
     enlisted.set(this.driver.connection,
       {submit: (operation) => { (this.#hasNewUser() ? newUser : guard.main).submit(operation); }});
   }

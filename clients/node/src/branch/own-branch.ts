@@ -15,13 +15,13 @@ import {clearTimeout, performance, setTimeout} from '../values/timers.js';
 import {warn} from '../values/warnings.js';
 import {BranchSql, type Registered} from './branch-sql.js';
 import {alreadyInTransaction, type Held} from './connections.js';
-import type {Fate} from './shared-state.js';
+import type {SharedState} from './shared-state.js';
 import {Guard} from './guards/guard.js';
 import {isolationIn, type Modes} from './guards/sql.js';
 import {asCompound, fillIn, isInterruption, localTransaction} from './local-sql.js';
 import {OwnVote} from './own-vote.js';
 
-type State =
+type Stage =
   | 'registered'  // Nothing was sent on the connection.
   | 'working'  // PREPARE was not sent: the work may be given up at will.
   | 'prepared'  // As far as the connection can tell.
@@ -38,7 +38,7 @@ export type Register = (branch: OwnBranch) => Promise<Registered | undefined> | 
 const NAMES_UNUSABLE = /^114[26]\//;
 
 export class OwnBranch {
-  state: State = 'registered';
+  stage: Stage = 'registered';
   failure: WorkFailure | undefined;
   isolation: string | undefined;
   /** The driver's error for COMMIT, or for the PREPARE that has replaced it. */
@@ -58,15 +58,15 @@ export class OwnBranch {
   #stopping: Promise<boolean> | undefined;
   /** The steps that begin, prepare and abandon the branch never overlap. */
   #lastStep = Promise.resolve();
-  readonly #onSignal = (): void => { if (!this.fate.ended) void this.#stopWork(); };
+  readonly #onSignal = (): void => { if (!this.state.ended) void this.#stopWork(); };
 
-  constructor(readonly fate: Fate, readonly resource: string, branch: Registered | Register, readonly held: Held,
-    public modes: Modes = {}) {
+  constructor(readonly state: SharedState, readonly resource: string, branch: Registered | Register,
+    readonly held: Held, public modes: Modes = {}) {
     if (typeof branch === 'function') this.#register = branch;
     this.setModes(modes);
     this.#adopt(typeof branch === 'function' ? localTransaction(resource, held.driver.family) : branch);
-    this.guard = new Guard(resource, fate, this);
-    fate.signal.addEventListener('abort', this.#onSignal);
+    this.guard = new Guard(resource, state, this);
+    state.signal.addEventListener('abort', this.#onSignal);
   }
 
   get finisher(): Finisher { return this.branch.finisher ?? 'APP'; }
@@ -80,10 +80,10 @@ export class OwnBranch {
 
   get serializable(): boolean { return this.#sql.steps.serializable; }
 
-  get begun(): boolean { return this.state !== 'registered'; }
+  get begun(): boolean { return this.stage !== 'registered'; }
 
   /** The database may hold work of it. */
-  get live(): boolean { return this.begun && this.state !== 'over'; }
+  get live(): boolean { return this.begun && this.stage !== 'over'; }
 
   /** A closed connection does not count: it may have refused a statement without the guard's knowledge. */
   get unused(): boolean { return !this.begun && this.held.driver.interceptsAll?.() === true; }
@@ -91,7 +91,7 @@ export class OwnBranch {
   get ticket(): Ticket | undefined {
     if (this.local) return undefined;
     if (!this.begun) return {gid: this.branch.gid, agentIncarnation: 0, evidence: '', readOnly: true, position: ''};
-    return this.state === 'prepared' ? this.vote?.ticket : undefined;
+    return this.stage === 'prepared' ? this.vote?.ticket : undefined;
   }
 
   run(sql: string, signal?: Signal): Promise<unknown> {
@@ -99,7 +99,7 @@ export class OwnBranch {
   }
 
   #within<T>(send: () => Promise<T>, signal: Signal | undefined): Promise<T> {
-    return this.held.within(send, this.fate.deadline.left + DEADLINE_SLACK_MS, signal);
+    return this.held.within(send, this.state.deadline.left + DEADLINE_SLACK_MS, signal);
   }
 
   /** Only before the first statement. */
@@ -113,7 +113,7 @@ export class OwnBranch {
     this.branch = branch;
     this.#sql = new BranchSql(branch, this.held.driver.family);
     if (this.#sql.given.mark) {
-      this.vote = new OwnVote(this.held.session, branch.gid, verifierOf(this.fate.gtrid, this.resource), this.#sql);
+      this.vote = new OwnVote(this.held.session, branch.gid, verifierOf(this.state.gtrid, this.resource), this.#sql);
     }
     if (this.serializable) this.isolation = 'SERIALIZABLE';
   }
@@ -123,18 +123,18 @@ export class OwnBranch {
     const failed = (error: unknown): never => {
       const remedy = NAMES_UNUSABLE.test(codeOf(error)) ? ", which needs the table assent_names (run `assentctl " +
         "doctor`, and grant the application's user INSERT on it)," : '';
-      throw driverFailure(`the promotion${remedy}`, error, {gtrid: this.fate.gtrid, resource: this.resource});
+      throw driverFailure(`the promotion${remedy}`, error, {gtrid: this.state.gtrid, resource: this.resource});
     };
     return this.guard.interpose(async () => {
       await this.#lastStep;  // Its BEGIN may still be on the way.
       const failure = this.failure?.error ?? this.guard.failure;
       if (failure) throw failure;
-      await this.held.identify(this.fate.deadline.left, this.fate.signal).catch(failed);
+      await this.held.identify(this.state.deadline.left, this.state.signal).catch(failed);
       const registered = await register();
       const steps = registered?.statements?.steps?.promote ?? [];
       if (!registered || steps.length === 0) {
         throw new AssentError('UNSUPPORTED', 'the coordinator is too old to promote a local transaction: upgrade it',
-          {gtrid: this.fate.gtrid});
+          {gtrid: this.state.gtrid});
       }
       const {session} = this.held;
       const mark = registered.statements?.mark ?? '';
@@ -145,8 +145,8 @@ export class OwnBranch {
       let rows;
       const earlier = this.#sql.combine([this.#tentativeMark, ...steps.slice(0, -1)]).filter(Boolean);
       for (const sql of [...earlier, ...steps.slice(-1)]) {
-        this.fate.checkTakesWork();
-        rows = await this.run(sql, this.fate.signal).catch(failed);
+        this.state.checkTakesWork();
+        rows = await this.run(sql, this.state.signal).catch(failed);
       }
       this.#adopt(this.postgres ? fillIn(registered, firstValue(rows)) : registered);
     });
@@ -157,7 +157,7 @@ export class OwnBranch {
     const {driver} = this.held;
     let {commit} = this.#sql.steps;
     let sent = false;
-    this.state = 'over';
+    this.stage = 'over';
     try {
       if (driver.hasFailed?.()) throw new Error('an earlier statement has failed');
       if (!this.postgres && await leadsToMariadb(driver, (sql) => this.run(sql))) commit = asCompound(commit);
@@ -194,7 +194,7 @@ export class OwnBranch {
   async begin(): Promise<void> {
     await this.#beginOnce();
     if (!this.failure) return;
-    this.fate.doom('BRANCH_VOTED_NO', this.failure.error);
+    this.state.doom('BRANCH_VOTED_NO', this.failure.error);
     throw this.failure.error;
   }
 
@@ -213,15 +213,15 @@ export class OwnBranch {
     const {vote} = this;
     const {onePhaseCheck, onePhaseCommit} = this.#sql.given;
     if (!onePhaseCheck || !onePhaseCommit || !vote?.needsOnlyCheck) return undefined;
-    await this.#step(() => this.run(onePhaseCheck, this.fate.signal).then(
+    await this.#step(() => this.run(onePhaseCheck, this.state.signal).then(
       (rows) => { vote.readCheck(rows, 'COMMIT'); },
       (error: unknown) => this.#prepareFailed('the check before COMMIT', error, false)));
-    return this.state === 'working' ? vote.ticket : undefined;
+    return this.stage === 'working' ? vote.ticket : undefined;
   }
 
   /** Sends the local COMMIT, and returns its error. Either way the session leaves the transaction. */
   async commitAlone(): Promise<AssentError | undefined> {
-    this.state = 'over';
+    this.stage = 'over';
     try {
       await this.run(this.#sql.given.onePhaseCommit);
     } catch (error) {
@@ -235,12 +235,12 @@ export class OwnBranch {
 
   #beginOnce(): Promise<void> {
     if (this.begun) return this.#lastStep;
-    this.state = 'working';
+    this.stage = 'working';
     return this.#step(() => this.#begin());
   }
 
   #step(step: () => Promise<void>): Promise<void> {
-    return this.#lastStep = this.#lastStep.then(() => this.state === 'working' ? step() : undefined);
+    return this.#lastStep = this.#lastStep.then(() => this.stage === 'working' ? step() : undefined);
   }
 
   #beginStatements(): readonly string[] {
@@ -255,7 +255,7 @@ export class OwnBranch {
 
   /** A local transaction may have no deadline until it is promoted. */
   watchDeadline(): void {
-    const {left} = this.fate.deadline;
+    const {left} = this.state.deadline;
     if (left === Infinity) return;
     this.#deadlineTimer ??= setTimeout(() => { this.#expire(); }, left + DEADLINE_SLACK_MS).unref();
   }
@@ -267,8 +267,8 @@ export class OwnBranch {
       if (registered) this.#adopt(registered);
       return true;
     } catch (error) {
-      const place = {gtrid: this.fate.gtrid, resource: this.resource};
-      this.state = 'over';
+      const place = {gtrid: this.state.gtrid, resource: this.resource};
+      this.stage = 'over';
       this.failure = {error: error instanceof AssentError ? error : driverFailure('enlisting', error, place)};
       return false;
     }
@@ -279,7 +279,7 @@ export class OwnBranch {
     if (registering && !await this.#registerLate(registering)) return;
     const {driver, session} = this.held;
     if (this.serializable && this.modes.readOnly) {
-      this.state = 'over';
+      this.stage = 'over';
       this.failure = {error: invalid(`${this.resource}: a serializable branch writes a row, so it ` +
         'cannot be readOnly: omit that option, or use client.snapshot')};
       return;
@@ -300,7 +300,7 @@ export class OwnBranch {
       this.admit();
       driver.gate?.open();
     } catch (error) {
-      this.state = 'over';
+      this.stage = 'over';
       this.#stuck = this.held.pool !== undefined;
       if (busy || isSessionBusy(error)) {
         this.failure = {error: alreadyInTransaction(this.resource)};
@@ -334,9 +334,9 @@ export class OwnBranch {
         // The last statement is the one that prepares. Once it was sent, the agent may see the branch
         // prepared and vote yes: then only the outcome may end it.
         sent = index === texts.length - 1;
-        await (sent && vote ? this.#prepareAndVote(sql, vote) : this.run(sql, this.fate.signal));
+        await (sent && vote ? this.#prepareAndVote(sql, vote) : this.run(sql, this.state.signal));
       }
-      this.state = 'prepared';
+      this.stage = 'prepared';
     } catch (error) {
       if (this.#sql.compound && this.#sql.isOtherSession(error)) await this.#prepareUnmarked(error);
       else await this.#prepareFailed('PREPARE', error, sent);
@@ -344,7 +344,7 @@ export class OwnBranch {
   }
 
   async #prepareAndVote(sql: string, vote: OwnVote): Promise<void> {
-    const {fate: {signal}, held: {driver: {runWatched}, session}} = this;
+    const {state: {signal}, held: {driver: {runWatched}, session}} = this;
     const {position} = this.#sql.steps;
     const watched = runWatched && await this.#within(() => runWatched(position ? `${sql}; ${position}` : sql), signal)
       .catch((error: unknown) => {
@@ -381,14 +381,14 @@ export class OwnBranch {
     this.#fail(verb, 'PREPARE', error);
     if (sent) this.commitError = error;
     this.#noteEscape(error);
-    this.state = sent ? 'unclear' : 'over';
+    this.stage = sent ? 'unclear' : 'over';
     // PostgreSQL's ROLLBACK leaves alone what is prepared, and frees the connection from what is not.
     if (!sent || !this.#sql.steps.tiedToSession) await this.#giveUp();
     if (!sent || isSessionBusy(error)) await this.#check(this.#sql.steps.traceCheck);
   }
 
   async #abandon(): Promise<void> {
-    this.state = 'over';
+    this.stage = 'over';
     if (!await this.#stopWork()) return;
     if (!this.guard.failure) await this.#check(this.#sql.steps.markerCheck);
     await this.#giveUp();
@@ -398,8 +398,8 @@ export class OwnBranch {
 
   /** No agent ends a statement on this connection, so one that is blocked would outlast the transaction. */
   #expire(): void {
-    if (this.fate.ended) return;
-    this.fate.expire(this.guard.waitsForStream ?
+    if (this.state.ended) return;
+    this.state.expire(this.guard.waitsForStream ?
       `: a statement on ${this.resource} waited for a stream on the same connection; read the stream first` : '');
     void this.#stopWork();
   }
@@ -420,7 +420,7 @@ export class OwnBranch {
   #noteEscape(error: unknown): void {
     // A live session that has lost its XA transaction was reset or has reconnected, and has auto-committed since.
     const xaLost = this.held.driver.family === 'custom' && hasCondition('BRANCH_LEFT', 'STATEMENT', error);
-    if (xaLost || this.#sql.wasEnded(error)) this.fate.escapedIn ??= this.resource;
+    if (xaLost || this.#sql.wasEnded(error)) this.state.escapedIn ??= this.resource;
   }
 
   async #runAll(statements: readonly string[]): Promise<void> {
@@ -435,19 +435,19 @@ export class OwnBranch {
 
   /** Ends it as the outcome says. True: it was committed here. */
   async finish(outcome: OutcomeWord): Promise<boolean> {
-    if (this.local && this.state === 'working') {  // It is read-only, and has kept its locks until now.
+    if (this.local && this.stage === 'working') {  // It is read-only, and has kept its locks until now.
       await (outcome === 'COMMITTED' ? this.commitLocally() : this.abandon());
     }
     if (outcome !== 'COMMITTED' && outcome !== 'ABORTED') return false;
-    const {state} = this;
-    if (state !== 'prepared' && state !== 'unclear') return false;
-    this.state = 'over';
-    if (this.finisher !== 'APP' && state === 'prepared') {
+    const {stage} = this;
+    if (stage !== 'prepared' && stage !== 'unclear') return false;
+    this.stage = 'over';
+    if (this.finisher !== 'APP' && stage === 'prepared') {
       this.#spoiled = true;  // Where the branch is tied to its connection, the agent ends that.
       return false;
     }
     // The compound statement may have failed before its XA END.
-    if (state === 'unclear' && this.#sql.compound) await this.#runRegardless(this.#sql.given.abandon.slice(0, -1));
+    if (stage === 'unclear' && this.#sql.compound) await this.#runRegardless(this.#sql.given.abandon.slice(0, -1));
     try {
       await this.#runAll(outcome === 'COMMITTED' ? this.#sql.steps.commit : this.#sql.steps.rollback);
       return outcome === 'COMMITTED';
@@ -460,7 +460,7 @@ export class OwnBranch {
       // An OwnConnection may replace the database's code and text.
       const unexplained = this.held.driver.family === 'custom' && !hasTransientCause('FINISH', error);
       if (outcome === 'COMMITTED' && (missing || rolledBack || unexplained)) {
-        this.fate.vanished.push({gid: this.branch.gid, resource: this.resource});
+        this.state.vanished.push({gid: this.branch.gid, resource: this.resource});
       }
       return false;
     }
@@ -494,7 +494,7 @@ export class OwnBranch {
   }
 
   #fail(verb: string, phase: Phase, cause: unknown): void {
-    const place = {gtrid: this.fate.gtrid, resource: this.resource};
+    const place = {gtrid: this.state.gtrid, resource: this.resource};
     this.failure = {dooms: 'BRANCH_VOTED_NO', error: driverFailure(verb, cause, place, phase)};
   }
 }

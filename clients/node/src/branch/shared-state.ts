@@ -2,7 +2,7 @@
 import {setMaxListeners} from 'node:events';
 import type {AbortCause, Ticket} from '../generated/messages.js';
 import {AbortedError, AssentError, isAccessDenied, messageOf} from '../values/errors.js';
-import {abortPasses, type Abort} from '../values/outcome.js';
+import {isTransientAbort, type Abort} from '../values/outcome.js';
 import {Stop, type Signal} from '../values/signal.js';
 import type {Deadline} from '../values/time.js';
 
@@ -31,10 +31,10 @@ export function toldAbort(gtrid: string, told: Abort, cause?: unknown): AbortedE
   const reason = told.branchCause === 'UNSPECIFIED' ? told.reason : `${told.reason} ${told.branchCause}`;
   const message = `transaction ${gtrid} was aborted${where}: ` +
     [reason, told.databaseCode, told.message || EXPLAINED[told.reason]].filter(Boolean).join(': ');
-  return new AbortedError(message, told.reason, {...told, gtrid, retryable: abortPasses(told), cause});
+  return new AbortedError(message, told.reason, {...told, gtrid, retryable: isTransientAbort(told), cause});
 }
 
-export class Fate {
+export class SharedState {
   /** Commit or Rollback was called. */
   ended = false;
   isSnapshot = false;

@@ -56,7 +56,7 @@ export class Members<T> {
 
   /** The scope, or the join, has succeeded. Rejects with the error of a framework's hook. */
   async succeed(): Promise<void> {
-    const joined = this.#tx?.enlistments.fate.origin === 'joined';
+    const joined = this.#tx?.enlistments.state.origin === 'joined';
     if (joined) for (const one of this.#waiting) void one.finished.then(this.#warnOfHook);
     this.#committed ||= !joined;
     const [failed] = (await this.#settle(this.#except(joined ? this.#waiting : []), ignore)).filter(Boolean);
@@ -65,11 +65,11 @@ export class Members<T> {
 
   /** Returns what the scope throws: the framework's own error if its database has refused to commit. */
   async fail(error: unknown): Promise<unknown> {
-    const fate = this.#tx?.enlistments.fate;
-    const undecided = error instanceof UnknownOutcomeError && !fate?.local;
+    const state = this.#tx?.enlistments.state;
+    const undecided = error instanceof UnknownOutcomeError && !state?.local;
     const fromDatabase = error instanceof AbortedError || (error instanceof UnknownOutcomeError && !undecided);
     const culprit = this.#opened.find(({member: {branch}}) =>
-      fromDatabase && branch?.commitError !== undefined && branch.failure?.error === fate?.doomed?.error);
+      fromDatabase && branch?.commitError !== undefined && branch.failure?.error === state?.doomed?.error);
     // Frameworks change the errors that they receive, so each gets its own.
     await this.#settle(this.#except(undecided ? this.#waiting : []), (one) => one === culprit ?
       one.member.branch?.commitError : new AssentError(undecided ? 'UNKNOWN_OUTCOME' : 'ABORTED', messageOf(error)));
@@ -89,7 +89,7 @@ export class Members<T> {
     const {resource, framework, options} = participant;
     const {enlistments} = tx;
     const member = new Member(resource, enlistments,
-      framework.hooksUseConnection === true && enlistments.fate.origin !== 'joined');
+      framework.hooksUseConnection === true && enlistments.state.origin !== 'joined');
     let inner: Promise<void> | undefined;
     const callback = async (transaction: object): Promise<void> => {
       member.stage = 'running';
@@ -112,7 +112,7 @@ export class Members<T> {
     const failed = await finished;
     await (failed ? inner?.catch(ignore) : inner);
     if (failed) throw failed.error;
-    enlistments.fate.checkTakesWork();
+    enlistments.state.checkTakesWork();
     throw invalid(`scope: the framework of ${resource} has ended its transaction without COMMIT`);
   }
 

@@ -39,8 +39,8 @@ export function checkScope(work: unknown, options: ScopeOptions): void {
   if (typeof work !== 'function') throw invalid('misplaced argument: write client.scope(sources, work, options)');
   checkOptions('scope', options, OPTIONS);
   if (options.context === undefined) {
-    const outer = findScope<Enlistments>(({fate}) => !fate.ended);
-    if (outer) throw nestedTransaction(outer.enlistments.fate.gtrid);
+    const outer = findScope<Enlistments>(({state}) => !state.ended);
+    if (outer) throw nestedTransaction(outer.enlistments.state.gtrid);
   } else if (options.clientKey ?? options.isolation) {
     throw invalid("scope: clientKey and isolation do not apply with context, because the transaction is the caller's");
   }

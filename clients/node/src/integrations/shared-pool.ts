@@ -62,12 +62,12 @@ export class SharedPool implements Pool {
   }
 
   readonly #refuseInside = (): Recipient | undefined => {
-    const fate = this.#scope()?.enlistments.fate;
-    return fate && refusing(() => {
-      const error = invalid(`this connection was checked out outside transaction ${fate.gtrid} and is not part of ` +
+    const state = this.#scope()?.enlistments.state;
+    return state && refusing(() => {
+      const error = invalid(`this connection was checked out outside transaction ${state.gtrid} and is not part of ` +
         "it: check it out in the transaction's function, with no method that was bound before attach, or wrap the " +
         'call in outside()');
-      if (!fate.ended) fate.doom('CLIENT_ROLLBACK', error);
+      if (!state.ended) state.doom('CLIENT_ROLLBACK', error);
       return error;
     });
   };
@@ -75,6 +75,6 @@ export class SharedPool implements Pool {
   /** The transaction of another client is found too, so that it can refuse the pool. */
   #scope(): Scope<Enlistments> | undefined {
     return findScope<Enlistments>((one) => one.pools.has(this) || (this.attachments.size > 0 &&
-      (this.attachments.has(one.links) || !one.fate.ended)));
+      (this.attachments.has(one.links) || !one.state.ended)));
   }
 }

@@ -13,7 +13,8 @@ const LATE_MAX_MS = 1000;
 // A transaction loses the time that it waits for its next user, which matters if its timeout is shorter than this.
 const REUSE_MIN_MS = 10_000;
 
-const isUntouched = (fate: State): boolean => !fate.pinned && !fate.ended && !fate.doomed && fate.deadline.left > 0;
+const isUntouched = (state: State): boolean =>
+  !state.pinned && !state.ended && !state.doomed && state.deadline.left > 0;
 
 function putBack({plan: {kind, links: {ahead}}, begun}: Obtained): void {
   if (kind !== undefined && (begun.chain > 0 || begun.reply.remainingMs >= REUSE_MIN_MS)) ahead.keep(kind, begun);
@@ -21,23 +22,23 @@ function putBack({plan: {kind, links: {ahead}}, begun}: Obtained): void {
 }
 
 /** Returns the connection's branch. Undefined: the transaction is unchanged, and the branch must be added to it. */
-export async function beginAgain(fate: State, resource: string, held: Held): Promise<Registered | undefined> {
-  const {obtained: first, deadline: {left}} = fate;
-  if (!first || !isUntouched(fate)) return undefined;
+export async function beginAgain(state: State, resource: string, held: Held): Promise<Registered | undefined> {
+  const {obtained: first, deadline: {left}} = state;
+  if (!first || !isUntouched(state)) return undefined;
   const {links, options} = first.plan;
   if (options.clientKey || (options.protocol ?? '2pc') !== '2pc') return undefined;
   if (!first.plan.isIntegrated(held) && !first.plan.allowsOnePhase(held)) return undefined;
   const timeoutMs = first.remainingMs - left > LATE_MAX_MS ? left : options.timeoutMs;
   const plan = new BeginPlan(links, {...options, timeoutMs}, new Map([[resource, held]]));
   // AddBranch meets the same problem, and reports it as a failure of this transaction.
-  const second = await obtain(plan, Math.min(links.beginForMs, left), fate.signal).catch(ignore);
+  const second = await obtain(plan, Math.min(links.beginForMs, left), state.signal).catch(ignore);
   if (!second) return undefined;
   const [branch] = second.begun.reply.branches;
-  if (!branch?.statements || second.begun.reply.isolation !== plan.isolation || !isUntouched(fate)) {
+  if (!branch?.statements || second.begun.reply.isolation !== plan.isolation || !isUntouched(state)) {
     putBack(second);
     return undefined;
   }
-  fate.adopt(second);
+  state.adopt(second);
   putBack(first);
   return branch;
 }

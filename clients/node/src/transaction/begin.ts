@@ -19,8 +19,8 @@ export const NO_ISOLATION = 'the coordinator is too old for isolation across dat
 
 export function checkBegin(options: Omit<BeginOptions, 'isolation'>): void {
   checkBeginValues(options);
-  const request = findScope<Enlistments>(({fate, servesRequest}) => servesRequest && !fate.ended);
-  if (request) throw nestedTransaction(request.enlistments.fate.gtrid);
+  const request = findScope<Enlistments>(({state, servesRequest}) => servesRequest && !state.ended);
+  if (request) throw nestedTransaction(request.enlistments.state.gtrid);
 }
 
 async function takeAll(links: Links, connections: Connections, signal: AbortSignal | undefined):
@@ -45,10 +45,10 @@ let localTransactions = 0;
 async function beginLocally<Own extends Connections>(links: Links, options: BeginOptions<Own>):
   Promise<Transaction<Own>> {
   const {connections = {}, timeoutMs = 0, signal} = options;
-  const fate = new State(`local-${++localTransactions}`, '', new Deadline(timeoutMs || Infinity), 'begun', signal);
-  fate.local = fate.enforcesDeadline = true;
-  const promotion = new Promotion(fate, links, {...options});
-  const transaction = new Transaction<Own>(fate, links, new OwnBranches(), undefined, promotion);
+  const state = new State(`local-${++localTransactions}`, '', new Deadline(timeoutMs || Infinity), 'begun', signal);
+  state.local = state.enforcesDeadline = true;
+  const promotion = new Promotion(state, links, {...options});
+  const transaction = new Transaction<Own>(state, links, new OwnBranches(), undefined, promotion);
   try {
     for (const resource of Object.keys(connections).sort()) {
       await transaction.enlistments.offer(resource, (connections as Connections)[resource] as object);
@@ -82,13 +82,13 @@ export async function begin<Own extends Connections>(links: Links, options: Begi
   }
   const {reply} = obtained.begun;
   const committed = reply.outcome === 'COMMITTED';
-  const fate = new State(reply.gtrid, reply.token, new Deadline(obtained.remainingMs),
+  const state = new State(reply.gtrid, reply.token, new Deadline(obtained.remainingMs),
     committed ? 'committed-before' : 'begun', signal);
-  fate.adopt(obtained);
+  state.adopt(obtained);
   const own = new OwnBranches();
-  const transaction = new Transaction<Own>(fate, links, own);
+  const transaction = new Transaction<Own>(state, links, own);
   const registered = [...held].map(([resource, one], index) =>
-    new OwnBranch(fate, resource, reply.branches[index] ?? {gid: '', kind: ''}, one,
+    new OwnBranch(state, resource, reply.branches[index] ?? {gid: '', kind: ''}, one,
       one.pool?.attachments.get(links)?.options));
   if (committed) {
     for (const one of held.values()) one.release();

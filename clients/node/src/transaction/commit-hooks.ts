@@ -1,5 +1,5 @@
 // Functions that run after the global commit.
-import type {Fate} from '../branch/shared-state.js';
+import type {SharedState} from '../branch/shared-state.js';
 import type {Links} from '../branch/links.js';
 import {Get, type AwaitJoinReply, type GetReply} from '../generated/messages.js';
 import {heuristicOutcome} from '../values/errors.js';
@@ -19,7 +19,7 @@ export class CommitHooks implements OutcomeSource {
   #outcome: ReturnType<typeof deferred<boolean>> | undefined;
   #polling = false;
 
-  constructor(readonly fate: Fate, readonly links: Links) {}
+  constructor(readonly state: SharedState, readonly links: Links) {}
 
   get waiting(): boolean { return this.#hooks.length > 0; }
 
@@ -41,25 +41,25 @@ export class CommitHooks implements OutcomeSource {
 
   /** Undefined: the hook that waits for the outcome must run now, because the transaction may be waiting for it. */
   async outcomeUnlessAwaited(awaited: Promise<undefined>): Promise<boolean | undefined> {
-    const {fate} = this;
+    const {state} = this;
     const committed = this.#committed();
-    const waitMs = Math.min(HOOK_WAIT_MS, fate.deadline.left / 2);
+    const waitMs = Math.min(HOOK_WAIT_MS, state.deadline.left / 2);
     const isAwaited = await finishesWithin(Promise.race([awaited, committed]), waitMs);
-    if (fate.ended) return committed;
+    if (state.ended) return committed;
     if (isAwaited) return undefined;
-    if (fate.doomed) return false;
-    warn(`a callback of Knex's executionPromise runs before the outcome of transaction ${fate.gtrid}, which may be ` +
+    if (state.doomed) return false;
+    warn(`a callback of Knex's executionPromise runs before the outcome of transaction ${state.gtrid}, which may be ` +
       'waiting for it: use tx.afterCommit for a commit hook, and await for anything else');
     return undefined;
   }
 
   /** Called after an attempt to end the transaction. Without polling, the hooks that have not run never will. */
-  close(): void { if (this.fate.ended && !this.#polling) this.#outcome?.resolve(false); }
+  close(): void { if (this.state.ended && !this.#polling) this.#outcome?.resolve(false); }
 
   async run(): Promise<void> {
     for (const hook of this.#hooks.splice(0)) {
       await outside(hook).catch((error: unknown) => {
-        warn(`transaction ${this.fate.gtrid} was committed, but an after-commit hook failed`, error);
+        warn(`transaction ${this.state.gtrid} was committed, but an after-commit hook failed`, error);
       });
     }
   }
@@ -69,7 +69,7 @@ export class CommitHooks implements OutcomeSource {
     if (!this.waiting) return;
     this.#polling = true;
     this.links.activity.poll(this.#poll(decision)).catch((error: unknown) => {
-      warn(`transaction ${this.fate.gtrid} is not known to have committed: its after-commit hooks did not run`, error);
+      warn(`transaction ${this.state.gtrid} is not known to have committed: its after-commit hooks did not run`, error);
     }).finally(() => {
       this.#otherwise();
       this.#outcome?.resolve(false);
@@ -77,7 +77,7 @@ export class CommitHooks implements OutcomeSource {
   }
 
   async #poll(decision: Promise<AwaitJoinReply | undefined> | undefined): Promise<void> {
-    const {fate: {gtrid, deadline}, links} = this;
+    const {state: {gtrid, deadline}, links} = this;
     const giveUp = new Deadline(deadline.left + links.commitForMs);
     const told = await decision;
     const known = told?.outcome === 'ABORTED' ? readReply(told) : await this.#awaitApplied(giveUp);
@@ -93,14 +93,14 @@ export class CommitHooks implements OutcomeSource {
 
   /** Hooks may read what any service has written, so they wait until all databases have applied the commit. */
   async #awaitApplied(giveUp: Deadline): Promise<Outcome | undefined> {
-    const {fate, links: {activity: {closed: signal}, coordinators}} = this;
+    const {state, links: {activity: {closed: signal}, coordinators}} = this;
     const settled = (reply: GetReply): boolean => {
-      const known = verdictIn(reply, fate);
+      const known = verdictIn(reply, state);
       return known !== undefined && (known.heuristic || known.pending.length === 0 || giveUp.left === 0);
     };
-    const {reply, failure} = await coordinators.call(Get, verdictRequest(fate), {giveUp, settled, signal})
+    const {reply, failure} = await coordinators.call(Get, verdictRequest(state), {giveUp, settled, signal})
       .catch(rethrowInterrupted);
     if (failure) throw new Error(failure.message);
-    return verdictIn(reply, fate);
+    return verdictIn(reply, state);
   }
 }

@@ -35,11 +35,11 @@ const FINAL: Partial<Record<LocalCommit, readonly OnePhase[]>> =
 export class EndingCalls {
   #nextRequested = false;
 
-  constructor(readonly fate: State, readonly links: Links, readonly own: OwnBranches) {}
+  constructor(readonly state: State, readonly links: Links, readonly own: OwnBranches) {}
 
   async commit(call: CommitCall): Promise<CommitAnswer> {
     const {reports} = this.links;
-    const queued = reports.take(groupOf(this.fate.gtrid));
+    const queued = reports.take(groupOf(this.state.gtrid));
     const finished = call.committed ? [...new Set([...queued, ...call.committed])] : queued;
     const answer = await this.#sendCommit(call, finished)
       .catch((error: unknown): CommitAnswer => ({outcome: unknownBecause(messageOf(error))}));
@@ -48,7 +48,7 @@ export class EndingCalls {
   }
 
   async rollback(forMs: number): Promise<Outcome> {
-    const {fate: {gtrid, token}, links: {coordinators}} = this;
+    const {state: {gtrid, token}, links: {coordinators}} = this;
     try {
       const {reply, failure} = await coordinators.call(Rollback, {gtrid, token, localCommit: this.#never},
         {giveUp: new Deadline(forMs), settled: isSettled});
@@ -59,7 +59,7 @@ export class EndingCalls {
   }
 
   async #sendCommit(call: CommitCall, finished: string[]): Promise<CommitAnswer> {
-    const {fate: {gtrid, token, obtained}, links: {ahead, attendance, coordinators}} = this;
+    const {state: {gtrid, token, obtained}, links: {ahead, attendance, coordinators}} = this;
     const {tickets, giveUp, acknowledgement, localCommit = this.#never, signal} = call;
     const plan = obtained?.again && !this.#nextRequested ? obtained.plan : undefined;
     const kind = plan?.kind;
@@ -79,5 +79,5 @@ export class EndingCalls {
     return {outcome: readReply(reply), onePhase: reply.onePhase};
   }
 
-  get #never(): LocalCommit { return this.fate.onePhase && !this.fate.localCommitSent ? 'NEVER' : 'UNSPECIFIED'; }
+  get #never(): LocalCommit { return this.state.onePhase && !this.state.localCommitSent ? 'NEVER' : 'UNSPECIFIED'; }
 }

@@ -5,7 +5,7 @@ import {causesOf, isCopiedRefusal, isSameError} from '../drivers/driver-errors.j
 import {deniedWork, isDenied} from '../transport/failure.js';
 import {AbortedError, AssentError, AtomicityViolatedError, heuristicOutcome, invalid, messageOf, UnknownOutcomeError}
   from '../values/errors.js';
-import {abortPasses, readReply, UNKNOWN, unknownBecause, type Outcome} from '../values/outcome.js';
+import {isTransientAbort, readReply, UNKNOWN, unknownBecause, type Outcome} from '../values/outcome.js';
 import {ignore} from '../values/patch.js';
 import {Deadline, finishesWithin} from '../values/time.js';
 import {warn} from '../values/warnings.js';
@@ -40,19 +40,19 @@ export class Ending {
   readonly #local: LocalEnding;
 
   /** `join` is set if the coordinator tracks this join. */
-  constructor(readonly fate: State, readonly links: Links, readonly own: OwnBranches, readonly join?: JoinCalls) {
-    this.#calls = new EndingCalls(fate, links, own);
-    this.#onePhase = new OnePhaseCommit(fate, links, own, this.#calls);
-    this.#local = new LocalEnding(fate, own);
+  constructor(readonly state: State, readonly links: Links, readonly own: OwnBranches, readonly join?: JoinCalls) {
+    this.#calls = new EndingCalls(state, links, own);
+    this.#onePhase = new OnePhaseCommit(state, links, own, this.#calls);
+    this.#local = new LocalEnding(state, own);
   }
 
   /** Calls that come while one is under way share its answer. */
   async commit(options: CommitOptions): Promise<Outcome> {
-    const {fate, links} = this;
+    const {state, links} = this;
     const committing = this.#committing ??=
       links.activity.track(() => this.#commit(options)).finally(() => { this.#committing = undefined; });
     // The signal ends only the wait. The commit continues, because its branches hold locks.
-    if (!fate.signal.aborted && !await finishesWithin(committing, Infinity, fate.signal) && fate.commitSent) {
+    if (!state.signal.aborted && !await finishesWithin(committing, Infinity, state.signal) && state.commitSent) {
       throw this.#unknown('the caller stopped waiting');
     }
     return this.#tell(await committing);
@@ -60,54 +60,54 @@ export class Ending {
 
   /** Rolls back, whoever calls. */
   async rollback(): Promise<Outcome> {
-    this.fate.ended = true;
-    this.fate.rollsBack = true;
-    if (this.fate.localCommitSent) await this.#committing;
-    const outcome = this.fate.final ?? await this.links.activity.track(() => this.#rollBack(ROLLBACK_FOR_MS));
+    this.state.ended = true;
+    this.state.rollsBack = true;
+    if (this.state.localCommitSent) await this.#committing;
+    const outcome = this.state.final ?? await this.links.activity.track(() => this.#rollBack(ROLLBACK_FOR_MS));
     this.#keep(outcome);
     return outcome;
   }
 
   async rollbackByCaller(): Promise<void> {
-    const {fate} = this;
+    const {state} = this;
     this.#checkOwner();
-    fate.stop(new AssentError('NOT_ACTIVE', 'rollback was called', {gtrid: fate.gtrid}));
-    const {outcome, why} = fate.final ?? await this.rollback();
+    state.stop(new AssentError('NOT_ACTIVE', 'rollback was called', {gtrid: state.gtrid}));
+    const {outcome, why} = state.final ?? await this.rollback();
     if (this.#violation) throw this.#violation;
-    if (outcome === 'ABORTED' || !fate.commitSent && outcome !== 'COMMITTED') return;
+    if (outcome === 'ABORTED' || !state.commitSent && outcome !== 'COMMITTED') return;
     if (outcome !== 'COMMITTED') throw this.#unknown(why);
-    throw new AssentError('NOT_ACTIVE', `transaction ${fate.gtrid} can't be rolled back: it has already committed`,
-      {gtrid: fate.gtrid});
+    throw new AssentError('NOT_ACTIVE', `transaction ${state.gtrid} can't be rolled back: it has already committed`,
+      {gtrid: state.gtrid});
   }
 
   async giveUp(thrown: unknown): Promise<unknown> {
-    const {fate} = this;
-    const first = fate.doomed?.error;
+    const {state} = this;
+    const first = state.doomed?.error;
     const error = isSameError(thrown, first) ? first : thrown;
     // By hand, in the function: what that told stands.
-    if (fate.ended) return this.#violation ?? error;
-    const failure = this.own.failureBehind(error, fate.origin === 'joined');
-    if (failure) fate.doom('BRANCH_VOTED_NO', failure);
-    const refused = fate.doomed !== undefined && isCopiedRefusal(error);
-    fate.doom('CLIENT_ROLLBACK', error);
-    fate.ended = true;
-    fate.stop(error);
+    if (state.ended) return this.#violation ?? error;
+    const failure = this.own.failureBehind(error, state.origin === 'joined');
+    if (failure) state.doom('BRANCH_VOTED_NO', failure);
+    const refused = state.doomed !== undefined && isCopiedRefusal(error);
+    state.doom('CLIENT_ROLLBACK', error);
+    state.ended = true;
+    state.stop(error);
     const {abort} = await this.rollback();
     // The driver reports only a cancelled statement; the coordinator knows why it was cancelled.
     const cancelled = abort?.reason === 'SELF_DEADLOCK' ||
       (failure !== undefined && !failure.retryable && abort?.branchCause === 'DEADLOCK');
-    const ours = error instanceof AssentError && error.gtrid === fate.gtrid;
-    return this.#violation ?? (ours || refused || cancelled ? fate.abortedError(abort) : error);
+    const ours = error instanceof AssentError && error.gtrid === state.gtrid;
+    return this.#violation ?? (ours || refused || cancelled ? state.abortedError(abort) : error);
   }
 
   /** Whether an error of the application or its framework stems from a transient failure of this transaction. */
   causedByTransient(error: unknown, mayBeReplaced: boolean): boolean {
-    const {doomed, final} = this.fate;
+    const {doomed, final} = this.state;
     if (error instanceof AbortedError) return false;
     const abort = final?.abort;
-    if (abort && abort.branchCause !== 'UNSPECIFIED' && abortPasses(abort)) return true;  // In a joined service.
+    if (abort && abort.branchCause !== 'UNSPECIFIED' && isTransientAbort(abort)) return true;  // In a joined service.
     const first = doomed?.error;
-    if (!(first instanceof AssentError && this.fate.abortedError(abort).retryable)) return false;
+    if (!(first instanceof AssentError && this.state.abortedError(abort).retryable)) return false;
     // After a lost connection, a framework may throw the error of its own cleanup instead.
     return mayBeReplaced || first.branchCause === 'CONNECTION_LOST' || causesOf(error).some((cause) =>
       isSameError(cause, first) || isSameError(cause, first.cause) || isCopiedRefusal(cause));
@@ -115,69 +115,69 @@ export class Ending {
 
   /** The last step of a joined transaction: what it did may be committed by who began it. */
   async leave(result: JoinResult): Promise<void> {
-    const {fate, own, join} = this;
+    const {state, own, join} = this;
     await this.#prepare();
-    if (fate.doomed) {
+    if (state.doomed) {
       const {abort} = await this.rollback();
-      throw this.#violation ?? fate.abortedError(abort);
+      throw this.#violation ?? state.abortedError(abort);
     }
     if (!join) return;
-    const held = this.held = new HeldJoin(fate, this.links, join,
-      own.take(({finisher, state}) => finisher === 'APP' && state === 'prepared'));
+    const held = this.held = new HeldJoin(state, this.links, join,
+      own.take(({finisher, stage}) => finisher === 'APP' && stage === 'prepared'));
     const {reply, failure} = await join.finish({...result, ...held.admit()});
     if (reply && reply.outcome !== 'ABORTED' && reply.outcome !== 'EXPIRED') return;
     // An unconfirmed FinishJoin may have arrived, so only a confirmed rollback proves that the work does not count.
     const {outcome, abort} = reply ? readReply(reply) : await this.#calls.rollback(ROLLBACK_FOR_MS);
     if (outcome === 'COMMITTED') return;
     if (outcome !== 'ABORTED') throw this.#unknown(`the whole join may commit: ${failure?.message ?? outcome}`);
-    if (failure && isDenied(failure)) fate.doom('BRANCH_VOTED_NO', deniedWork(failure, {gtrid: fate.gtrid}));
-    else if (failure) fate.doom('CLIENT_ROLLBACK', new AssentError('UNAVAILABLE', failure.message, {retryable: true}));
+    if (failure && isDenied(failure)) state.doom('BRANCH_VOTED_NO', deniedWork(failure, {gtrid: state.gtrid}));
+    else if (failure) state.doom('CLIENT_ROLLBACK', new AssentError('UNAVAILABLE', failure.message, {retryable: true}));
     await Promise.all([own.finish(outcome), held.finish(outcome)]);
-    throw fate.abortedError(abort);
+    throw state.abortedError(abort);
   }
 
   async close(): Promise<void> {
-    const {fate} = this;
-    if (!fate.ended && fate.origin === 'begun') {
-      fate.stop(new AssentError('NOT_ACTIVE', 'the transaction was closed', {gtrid: fate.gtrid}));
+    const {state} = this;
+    if (!state.ended && state.origin === 'begun') {
+      state.stop(new AssentError('NOT_ACTIVE', 'the transaction was closed', {gtrid: state.gtrid}));
       await this.rollback();
       if (this.#violation) warn(this.#violation.message);
     }
     if (this.#committing) void this.#committing.catch(ignore).then(() => { this.own.leave(); });
     else this.own.leave();
-    fate.forgetSignal();
+    state.forgetSignal();
   }
 
   async #commit({acknowledge = 'applied'}: CommitOptions): Promise<Outcome> {
-    const {fate, links} = this;
-    if (fate.final) return fate.final;
-    if (fate.origin === 'committed-before') return {...UNKNOWN, outcome: 'COMMITTED'};
+    const {state, links} = this;
+    if (state.final) return state.final;
+    if (state.origin === 'committed-before') return {...UNKNOWN, outcome: 'COMMITTED'};
     this.#checkOwner();
-    const alone = fate.local ? await this.#local.end() :
-      fate.onePhase && !fate.commitSent ? await this.#onePhase.attempt() : undefined;
+    const alone = state.local ? await this.#local.end() :
+      state.onePhase && !state.commitSent ? await this.#onePhase.attempt() : undefined;
     const outcome = alone ??
-      await (fate.localCommitSent ? this.#onePhase.resolve(links.commitForMs) : this.#commitInTwoPhases(acknowledge));
+      await (state.localCommitSent ? this.#onePhase.resolve(links.commitForMs) : this.#commitInTwoPhases(acknowledge));
     this.#keep(outcome);
     return outcome;
   }
 
   async #commitInTwoPhases(acknowledge: CommitOptions['acknowledge']): Promise<Outcome> {
-    const {fate, links: {commitForMs}} = this;
-    if (!fate.commitSent) await this.#prepare();
-    fate.rollsBack ||= fate.doomed !== undefined;
-    return fate.rollsBack ? this.#rollBack(commitForMs) : this.#endOwn(acknowledge, new Deadline(commitForMs));
+    const {state, links: {commitForMs}} = this;
+    if (!state.commitSent) await this.#prepare();
+    state.rollsBack ||= state.doomed !== undefined;
+    return state.rollsBack ? this.#rollBack(commitForMs) : this.#endOwn(acknowledge, new Deadline(commitForMs));
   }
 
   async #prepare(): Promise<void> {
-    const {fate, own} = this;
-    fate.ended = true;
-    const failure = fate.mayCommit() ? await own.prepare(Boolean(fate.obtained?.plan.options.clientKey)) : undefined;
-    if (fate.signal.aborted) fate.doom('CLIENT_ROLLBACK', fate.signal.reason);
-    if (failure) fate.doom('BRANCH_VOTED_NO', failure.error);
+    const {state, own} = this;
+    state.ended = true;
+    const failure = state.mayCommit() ? await own.prepare(Boolean(state.obtained?.plan.options.clientKey)) : undefined;
+    if (state.signal.aborted) state.doom('CLIENT_ROLLBACK', state.signal.reason);
+    if (failure) state.doom('BRANCH_VOTED_NO', failure.error);
   }
 
   get #violation(): AssentError | undefined {
-    const {gtrid, escapedIn, doomed, final, vanished} = this.fate;
+    const {gtrid, escapedIn, doomed, final, vanished} = this.state;
     if (final?.heuristic) return heuristicOutcome(gtrid, vanished.length === 1 ? vanished[0]?.resource : undefined);
     return escapedIn === undefined ? undefined : new AtomicityViolatedError(gtrid, escapedIn, doomed?.error);
   }
@@ -185,13 +185,13 @@ export class Ending {
   /** Once it is known, the connections are free. */
   #keep(outcome: Outcome): void {
     if (outcome.outcome === 'UNKNOWN') return;
-    this.fate.final = outcome;
+    this.state.final = outcome;
     this.own.leave();
   }
 
   async #rollBack(forMs: number): Promise<Outcome> {
-    if (this.fate.local) return this.#local.end();
-    if (this.fate.localCommitSent) return this.#onePhase.resolve(forMs);
+    if (this.state.local) return this.#local.end();
+    if (this.state.localCommitSent) return this.#onePhase.resolve(forMs);
     await this.own.abandon();
     const outcome = await (this.join ? this.#failJoin(this.join, forMs) : this.#calls.rollback(forMs));
     await this.own.finish(outcome.outcome);
@@ -199,18 +199,18 @@ export class Ending {
   }
 
   #needsVerdict({outcome, applied, heuristic}: Outcome): boolean {
-    return this.fate.vanished.length > 0 && outcome === 'COMMITTED' && !applied && !heuristic;
+    return this.state.vanished.length > 0 && outcome === 'COMMITTED' && !applied && !heuristic;
   }
 
   #awaitVerdict(): Promise<Outcome> {
     this.own.leave();  // An agent cannot examine a branch that is tied to a live session.
-    return awaitVerdict(this.fate, this.links);
+    return awaitVerdict(this.state, this.links);
   }
 
   /** Never rejects, not even if the client was closed. */
   async #failJoin(join: JoinCalls, forMs: number): Promise<Outcome> {
     try {
-      const {reply, failure} = await join.fail(this.#violation ?? this.fate.doomed?.error, forMs);
+      const {reply, failure} = await join.fail(this.#violation ?? this.state.doomed?.error, forMs);
       return reply ? readReply(reply) : unknownBecause(failure.message);
     } catch (error) {
       return unknownBecause(messageOf(error));
@@ -237,38 +237,38 @@ export class Ending {
   }
 
   async #send(acknowledge: CommitOptions['acknowledge'], giveUp: Deadline, committed?: string[]): Promise<Outcome> {
-    const {fate, own} = this;
-    fate.commitSent = true;
+    const {state, own} = this;
+    state.commitSent = true;
     const {outcome} = await this.#calls.commit({
       acknowledgement: acknowledge === 'decided' ? 'DECIDED' : 'APPLIED',
-      tickets: [...fate.tickets.values(), ...own.tickets], giveUp, committed,
+      tickets: [...state.tickets.values(), ...own.tickets], giveUp, committed,
     });
     return outcome;
   }
 
   #tell(outcome: Outcome): Outcome {
-    const {fate} = this;
+    const {state} = this;
     if (this.#violation) throw this.#violation;
     if (outcome.outcome === 'COMMITTED') return outcome;
-    if (outcome.outcome === 'ABORTED' || !fate.commitSent) {
+    if (outcome.outcome === 'ABORTED' || !state.commitSent) {
       // The caller's own signal, given before Commit was sent: as fetch and others tell it.
-      if (fate.signal.aborted && fate.doomed?.error === fate.signal.reason) throw fate.signal.reason;
-      throw fate.abortedError(outcome.abort);
+      if (state.signal.aborted && state.doomed?.error === state.signal.reason) throw state.signal.reason;
+      throw state.abortedError(outcome.abort);
     }
     throw this.#unknown(outcome.outcome === 'EXPIRED' ?
       'it has expired; inspect the databases' : outcome.why);
   }
 
   #unknown(why = ''): UnknownOutcomeError {
-    const {gtrid, signal} = this.fate;
-    const advice = this.#onePhase.unprovable || this.fate.local ? 'check the data' :
+    const {gtrid, signal} = this.state;
+    const advice = this.#onePhase.unprovable || this.state.local ? 'check the data' :
       'call client.outcomeOf(error.gtrid, {waitMs: 60000})';
     return new UnknownOutcomeError(`the outcome of transaction ${gtrid} is not known${why && `: ${why}`}. ` +
       `Do not repeat the work; ${advice}`, gtrid, signal.aborted ? signal.reason : undefined);
   }
 
   #checkOwner(): void {
-    const {gtrid, origin} = this.fate;
+    const {gtrid, origin} = this.state;
     if (origin !== 'joined') return;
     throw new AssentError('NOT_ACTIVE', `transaction ${gtrid} was joined: only the client that began it can end it; ` +
       'throw, or call rollbackOnly, to prevent the commit', {gtrid});

@@ -51,7 +51,7 @@ export class Enlistments {
   readonly #lent = new Map<string, object>();
   readonly #resources = new Set<string>();
 
-  constructor(readonly fate: State, readonly links: Links, readonly own: OwnBranches, readonly operations: Operations,
+  constructor(readonly state: State, readonly links: Links, readonly own: OwnBranches, readonly operations: Operations,
     readonly usesAgent: (resource: string) => boolean, readonly registration: Registration,
     readonly promotion?: Promotion) {}
 
@@ -71,11 +71,11 @@ export class Enlistments {
   /** For `client.begin`. A statement that bypassed the transaction looks like one of another request, so it cannot be
    * refused. */
   warnIfUnreached(): void {
-    const {fate, links} = this;
-    if (this.reached || fate.origin !== 'begun' || warned.has(links)) return;
+    const {state, links} = this;
+    if (this.reached || state.origin !== 'begun' || warned.has(links)) return;
     if (this.pools.size === 0 && [...links.attached].every(this.usesAgent)) return;
     warned.add(links);
-    warn(`transaction ${fate.gtrid} used neither tx.run(work) nor tx.connections: any statement on a pool or a ` +
+    warn(`transaction ${state.gtrid} used neither tx.run(work) nor tx.connections: any statement on a pool or a ` +
       'framework has committed independently of it');
   }
 
@@ -91,10 +91,10 @@ export class Enlistments {
 
   /** Adds the connection of a scope's member. Only its handle leads to it, never the asynchronous context. */
   addMember(resource: string, held: Held, modes: Modes): OwnBranch {
-    const branch = new OwnBranch(this.fate, resource, this.#registerLate, held);
+    const branch = new OwnBranch(this.state, resource, this.#registerLate, held);
     branch.native = true;
     branch.setModes(modes);
-    if (this.has(resource) || this.usesAgent(resource)) this.fate.doom('CLIENT_ROLLBACK', secondBranch(resource));
+    if (this.has(resource) || this.usesAgent(resource)) this.state.doom('CLIENT_ROLLBACK', secondBranch(resource));
     this.#resources.add(resource);
     this.own.add(branch);
     this.guards.push(branch.guard);
@@ -107,7 +107,7 @@ export class Enlistments {
     const pool = this.links.poolOf(source);
     const held = await this.#take(resource, source, pool);
     const branch =
-      new OwnBranch(this.fate, resource, this.#registerLate, held, pool?.attachments.get(this.links)?.options);
+      new OwnBranch(this.state, resource, this.#registerLate, held, pool?.attachments.get(this.links)?.options);
     this.own.add(branch);
     await branch.open();
     this.add(branch);
@@ -118,13 +118,13 @@ export class Enlistments {
   branchOf(pool: Pool): Promise<OwnBranch> {
     const enlisted = this.pools.get(pool);
     if (enlisted) return enlisted;
-    const {fate} = this;
+    const {state} = this;
     const attached = pool.attachments.get(this.links);
-    const outer = fate.origin === 'begun' &&
-      findScope<Enlistments>((one) => one.fate.gtrid !== fate.gtrid && !one.fate.ended);
+    const outer = state.origin === 'begun' &&
+      findScope<Enlistments>((one) => one.state.gtrid !== state.gtrid && !one.state.ended);
     if (attached && !outer) return this.#start(attached.resource, pool, pool, attached.options);
     return this.operations.run('a checkout', () => Promise.reject(outer ?
-      nestedTransaction(outer.enlistments.fate.gtrid) :
+      nestedTransaction(outer.enlistments.state.gtrid) :
       invalid('this pool is attached to another Client: share one Client, or wrap the call in outside()')));
   }
 
@@ -140,7 +140,7 @@ export class Enlistments {
   #notEnlisted(resource: string): Recipient {
     return refusing(() => {
       const error = invalid(`the connection for ${resource} is not enlisted: await tx.enlist, and propagate its error`);
-      if (!this.fate.ended) this.fate.doom('CLIENT_ROLLBACK', error);
+      if (!this.state.ended) this.state.doom('CLIENT_ROLLBACK', error);
       return error;
     });
   }
@@ -153,17 +153,17 @@ export class Enlistments {
   }
 
   async #take(resource: string, source: Connectable, pool: Pool | undefined): Promise<Held> {
-    const {fate, promotion} = this;
-    fate.checkTakesWork();
+    const {state, promotion} = this;
+    state.checkTakesWork();
     if (promotion) checkResourceName(resource);
     if (this.has(resource) || this.usesAgent(resource)) throw secondBranch(resource);
     this.#resources.add(resource);
     // Without a limit, two transactions could wait for each other's pools forever.
-    const waitMs = fate.deadline.left === Infinity ? DEFAULT_TIMEOUT_MS : fate.deadline.left;
-    return Held.take(resource, source, pool, waitMs, fate.signal, promotion && 'later').catch((error: unknown) => {
+    const waitMs = state.deadline.left === Infinity ? DEFAULT_TIMEOUT_MS : state.deadline.left;
+    return Held.take(resource, source, pool, waitMs, state.signal, promotion && 'later').catch((error: unknown) => {
       const lost = causesOf(error).find(isTransientConnectError);
-      const place = {gtrid: fate.gtrid, resource};
-      if (lost) fate.doom('BRANCH_VOTED_NO', driverFailure('connecting', lost, place, 'CONNECT'));
+      const place = {gtrid: state.gtrid, resource};
+      if (lost) state.doom('BRANCH_VOTED_NO', driverFailure('connecting', lost, place, 'CONNECT'));
       throw error;
     });
   }
@@ -172,14 +172,14 @@ export class Enlistments {
     this.promotion?.keepsLocal(branch) ? undefined : this.#registerGlobally(branch);
 
   async #registerGlobally(branch: OwnBranch): Promise<Registered | undefined> {
-    const {fate} = this;
+    const {state} = this;
     const {resource, held, modes} = branch;
     try {
       await this.promotion?.run();
       if (this.promotion && modes.readOnly && held.driver.family !== 'custom') return undefined;
-      await held.identify(fate.deadline.left, fate.signal);
+      await held.identify(state.deadline.left, state.signal);
       const registered = await this.registration.register(resource, held, (modes as EnlistOptions).role);
-      fate.checkTakesWork();
+      state.checkTakesWork();
       return registered;
     } catch (error) {
       throw error instanceof Interrupted ? error.reason : error;
@@ -188,14 +188,14 @@ export class Enlistments {
 
   async #enlist(resource: string, source: Connectable, pool: Pool | undefined, options: EnlistOptions):
     Promise<OwnBranch> {
-    const {fate} = this;
+    const {state} = this;
     const held = await this.#take(resource, source, pool);
     let branch: OwnBranch;
     try {
       const registered = this.promotion ? this.#registerLate :
         await this.registration.register(resource, held, options.role);
-      fate.checkTakesWork();
-      branch = new OwnBranch(fate, resource, registered, held, options);
+      state.checkTakesWork();
+      branch = new OwnBranch(state, resource, registered, held, options);
     } catch (error) {
       held.release();
       throw error instanceof Interrupted ? error.reason : error;

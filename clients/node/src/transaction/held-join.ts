@@ -22,7 +22,7 @@ const isDecided = (reply: AwaitJoinReply | undefined): reply is AwaitJoinReply &
 
 export class HeldJoin {
   /** `own`: the prepared branches that are left to this service. */
-  constructor(readonly fate: State, readonly links: Links, readonly calls: JoinCalls, readonly own: OwnBranches) {}
+  constructor(readonly state: State, readonly links: Links, readonly calls: JoinCalls, readonly own: OwnBranches) {}
 
   /** Releases the sessions above the client's limit, and returns the fields of FinishJoin. */
   admit(): Pick<FinishJoinRequest, 'tickets' | 'released'> {
@@ -34,13 +34,13 @@ export class HeldJoin {
 
   /** Finishes the branches as the outcome says, and gives their sessions back. */
   async finish(outcome: OutcomeWord): Promise<void> {
-    const {fate, links: {reports}} = this;
+    const {state, links: {reports}} = this;
     // After a COMMIT whose reply is lost, a release would make the agent take the branch for a lost one.
     const releasing = this.#release(({guard}) => guard.lost !== undefined);
     const {committed} = await this.own.finish(outcome);
     for (const {resource, finishError} of this.own.all) {
       if (finishError === undefined) continue;
-      warn(`transaction ${fate.gtrid} is ${outcome}, but this service could not finish its branch in ${resource}, ` +
+      warn(`transaction ${state.gtrid} is ${outcome}, but this service could not finish its branch in ${resource}, ` +
         'and leaves it to the agent', finishError);
     }
     this.#leave(() => true);
@@ -51,12 +51,12 @@ export class HeldJoin {
   /** Resolves when no session is held any more, and with `needsOutcome` when the wait for the decision has ended too.
    * Undefined: the outcome is not known. Never rejects. */
   async follow(needsOutcome: boolean): Promise<AwaitJoinReply | undefined> {
-    const {fate, links: {activity: {closed}, holding, newer}} = this;
-    if (this.own.all.length === 0 && (!needsOutcome || newer.isOutdated(fate.gtrid))) return undefined;
+    const {state, links: {activity: {closed}, holding, newer}} = this;
+    if (this.own.all.length === 0 && (!needsOutcome || newer.isOutdated(state.gtrid))) return undefined;
     const stop = new Stop();
     const decision = this.calls.awaitOutcome(needsOutcome ? closed : stop);
     const held = this.#hold(decision).catch((error: unknown) => {
-      warn(`the held sessions of transaction ${fate.gtrid} are left to the agents`, error);
+      warn(`the held sessions of transaction ${state.gtrid} are left to the agents`, error);
       this.#leave(() => true);
     });
     holding.running.add(held);
@@ -84,12 +84,12 @@ export class HeldJoin {
   }
 
   async #conclude({outcome, heuristic, pending}: AwaitJoinReply & {outcome: OutcomeWord}): Promise<void> {
-    const {fate, links} = this;
+    const {state, links} = this;
     this.own.verify(pending);
     await this.finish(outcome);
-    const verdict = fate.vanished.length > 0 && !heuristic ? await awaitVerdict(fate, links) : undefined;
-    if (heuristic || verdict?.heuristic) warn(heuristicOutcome(fate.gtrid).message);
-    else if (verdict?.why) warn(`transaction ${fate.gtrid} is not known to have committed: ${verdict.why}`);
+    const verdict = state.vanished.length > 0 && !heuristic ? await awaitVerdict(state, links) : undefined;
+    if (heuristic || verdict?.heuristic) warn(heuristicOutcome(state.gtrid).message);
+    else if (verdict?.why) warn(`transaction ${state.gtrid} is not known to have committed: ${verdict.why}`);
   }
 
   async #release(which: (branch: OwnBranch) => boolean | undefined): Promise<void> {

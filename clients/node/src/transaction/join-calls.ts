@@ -1,7 +1,7 @@
 // The calls of a join. The coordinator commits a transaction only if all its started joins have finished.
 import {randomUUID} from 'node:crypto';
 import {status} from '@grpc/grpc-js';
-import type {Fate} from '../branch/shared-state.js';
+import type {SharedState} from '../branch/shared-state.js';
 import type {Links} from '../branch/links.js';
 import {isRetryable} from '../generated/database-errors.js';
 import {AwaitJoin, FinishJoin, Get, StartJoin, type AwaitJoinReply, type FinishJoinReply, type FinishJoinRequest,
@@ -30,16 +30,16 @@ export class JoinCalls {
   readonly joinId = randomUUID();
   readonly #id: {readonly gtrid: string; readonly joinId: string; readonly token: string};
 
-  constructor(readonly fate: Fate, readonly links: Links) {
-    this.#id = {gtrid: fate.gtrid, joinId: this.joinId, token: fate.token};
+  constructor(readonly state: SharedState, readonly links: Links) {
+    this.#id = {gtrid: state.gtrid, joinId: this.joinId, token: state.token};
   }
 
   /** Undefined: the leader is too old to track joins. */
   async start(request: Draft<StartJoinRequest>): Promise<StartJoinReply | undefined> {
-    const {fate, links} = this;
+    const {state, links} = this;
     const keyWait = new Deadline(links.agents.retryForMs);
     for (const backoff = new Backoff(); ;) {
-      const {reply, failure} = await this.#call(StartJoin, {...request, ...this.#id}, links.beginForMs, fate.signal);
+      const {reply, failure} = await this.#call(StartJoin, {...request, ...this.#id}, links.beginForMs, state.signal);
       if (reply) return reply;
       if (failure.code === status.UNIMPLEMENTED && !request.key) {
         if (!warned.has(links)) warn('the coordinator does not track joins, so a partial join can commit: upgrade it');
@@ -47,7 +47,7 @@ export class JoinCalls {
         return undefined;
       }
       if (failure.reason !== 'KEY_IN_USE' || keyWait.left === 0) throw await this.#startError(failure);
-      await sleep(Math.min(backoff.next(failure.retryDelayMs), keyWait.left), fate.signal);
+      await sleep(Math.min(backoff.next(failure.retryDelayMs), keyWait.left), state.signal);
     }
   }
 
@@ -68,7 +68,7 @@ export class JoinCalls {
 
   /** Undefined: the leader has not reported an outcome. Never rejects. */
   async awaitOutcome(signal: Signal): Promise<AwaitJoinReply | undefined> {
-    const {fate: {gtrid, token, deadline}, links: {commitForMs, newer}} = this;
+    const {state: {gtrid, token, deadline}, links: {commitForMs, newer}} = this;
     const answer = await newer.call(AwaitJoin, {gtrid, token, waitMs: AWAIT_MS},
       {giveUp: new Deadline(deadline.left + commitForMs), waitMs: AWAIT_MS, settled: isSettled, mayRepeat, signal})
       .catch(ignore);
@@ -77,7 +77,7 @@ export class JoinCalls {
 
   /** Leaves these branches to the agents. If the call fails, they wait for the grace period. Never rejects. */
   async release(released: readonly string[]): Promise<void> {
-    const {gtrid, token} = this.fate;
+    const {gtrid, token} = this.state;
     await this.#call(AwaitJoin, {gtrid, token, released}, RELEASE_FOR_MS).catch(ignore);
   }
 
@@ -88,7 +88,7 @@ export class JoinCalls {
 
   async #startError(failure: Failure): Promise<AssentError> {
     const {code, reason, message} = failure;
-    const {gtrid} = this.fate;
+    const {gtrid} = this.state;
     if (code === status.UNIMPLEMENTED) {
       return new AssentError('UNSUPPORTED', 'the coordinator is too old for a join with a key: upgrade it', {gtrid});
     }
@@ -99,6 +99,6 @@ export class JoinCalls {
     if (reason !== 'NOT_ACTIVE') return toError(failure, gtrid);
     const {reply} = await this.links.coordinators.call(Get, {gtrid}, {giveUp: new Deadline(this.links.beginForMs)});
     const abort = reply?.transaction && readTransaction(reply.transaction).abort;
-    return abort ? this.fate.abortedError(abort) : toError(failure, gtrid);
+    return abort ? this.state.abortedError(abort) : toError(failure, gtrid);
   }
 }

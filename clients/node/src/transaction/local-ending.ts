@@ -6,17 +6,17 @@ import type {State} from './state.js';
 export class LocalEnding {
   #outcome: Promise<Outcome> | undefined;
 
-  constructor(readonly fate: State, readonly own: OwnBranches) {}
+  constructor(readonly state: State, readonly own: OwnBranches) {}
 
   /** Commits unless the transaction has failed. Every call gets the first one's outcome. */
   end(): Promise<Outcome> { return this.#outcome ??= this.#end(); }
 
   async #end(): Promise<Outcome> {
-    const {fate, own} = this;
-    fate.ended = true;
-    if (fate.signal.aborted) fate.doom('CLIENT_ROLLBACK', fate.signal.reason);
-    if (own.firstFailure) fate.doom('BRANCH_VOTED_NO', own.firstFailure.error);
-    const outcome = fate.mayCommit() ? await this.#commit() : 'ABORTED';
+    const {state, own} = this;
+    state.ended = true;
+    if (state.signal.aborted) state.doom('CLIENT_ROLLBACK', state.signal.reason);
+    if (own.firstFailure) state.doom('BRANCH_VOTED_NO', own.firstFailure.error);
+    const outcome = state.mayCommit() ? await this.#commit() : 'ABORTED';
     if (outcome !== 'COMMITTED') await own.abandon();
     return outcome === 'UNKNOWN' ? unknownBecause(own.firstFailure?.error.message ?? '') :
       {...UNKNOWN, outcome, applied: outcome === 'COMMITTED'};
@@ -24,8 +24,8 @@ export class LocalEnding {
 
   /** Only in the test mode is there more than one. */
   async #commit(): Promise<'COMMITTED' | 'ABORTED' | 'UNKNOWN'> {
-    const {fate, own} = this;
-    fate.commitSent = true;
+    const {state, own} = this;
+    state.commitSent = true;
     let kept: string | undefined;
     for (const branch of own.local) {
       const outcome = await branch.commitLocally();
@@ -33,9 +33,9 @@ export class LocalEnding {
         kept = branch.resource;
         continue;
       }
-      fate.doom('BRANCH_VOTED_NO', branch.failure?.error);
-      fate.escapedIn ??= kept;
-      fate.commitSent = outcome === 'UNKNOWN';
+      state.doom('BRANCH_VOTED_NO', branch.failure?.error);
+      state.escapedIn ??= kept;
+      state.commitSent = outcome === 'UNKNOWN';
       return outcome;
     }
     return 'COMMITTED';

@@ -52,7 +52,7 @@ export class Member {
       return {connection: real.connection, release: (closed) => closed || !this.branch ?
         real.release(closed) : released.promise.then(() => real.release(false))};
     };
-    const {signal} = this.enlistments.fate;
+    const {signal} = this.enlistments.state;
     const lender = this.keepsConnection ? {...pool, lease} : pool;
     const held = await Held.take(this.resource, pool, lender, Infinity, signal, 'later');
     const release = (discard?: boolean): void => {
@@ -85,7 +85,7 @@ export class Member {
   #beforeBegin(operation: Operation, held: Held, release: (() => void) | undefined): void {
     const postgres = held.driver.family === 'pg';
     const kind = operation.kind ?? classifyUnshared(operation.sql, postgres);
-    if (!release || this.enlistments.fate.ended) {
+    if (!release || this.enlistments.state.ended) {
       release?.();  // Not every framework does so after a failed BEGIN.
       fail(operation, new AssentError('NOT_ACTIVE', `${this.resource}: the connection is no longer checked out`));
     } else if (kind === 'begin' || kind === 'set-transaction') {
@@ -129,19 +129,19 @@ export class Member {
 
   /** Unless the commit has started, it succeeds, because an error would hide the one that has caused it. */
   #rollBack(operation: Operation, branch: OwnBranch): void {
-    const {fate} = this.enlistments;
-    if (fate.ended && fate.mayCommit() && !this.#over) {
+    const {state} = this.enlistments;
+    if (state.ended && state.mayCommit() && !this.#over) {
       fail(operation, branch.guard.refusal());
       return;
     }
     // An error of the callback will be the cause. Otherwise a flush has failed, or the framework has given up.
-    if (this.stage !== 'threw' && !fate.ended) {
+    if (this.stage !== 'threw' && !state.ended) {
       const {failure, lastFailure} = branch.guard;
       const cause = failure ?? (this.stage === 'returned' && lastFailure?.retryable ? lastFailure : undefined);
-      fate.doom(cause ? 'BRANCH_VOTED_NO' : 'CLIENT_ROLLBACK', cause ??
-        new AssentError('NOT_ACTIVE', `the transaction on ${this.resource} was rolled back`, {gtrid: fate.gtrid}));
+      state.doom(cause ? 'BRANCH_VOTED_NO' : 'CLIENT_ROLLBACK', cause ??
+        new AssentError('NOT_ACTIVE', `the transaction on ${this.resource} was rolled back`, {gtrid: state.gtrid}));
     }
-    void (fate.ended ? Promise.resolve() : branch.abandon()).then(() => {
+    void (state.ended ? Promise.resolve() : branch.abandon()).then(() => {
       this.#over = true;
       succeed(operation);
     });

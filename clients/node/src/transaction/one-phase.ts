@@ -16,29 +16,29 @@ export class OnePhaseCommit {
   unprovable = false;
   #tickets: readonly Ticket[] = [];
 
-  constructor(readonly fate: State, readonly links: Links, readonly own: OwnBranches, readonly calls: EndingCalls) {}
+  constructor(readonly state: State, readonly links: Links, readonly own: OwnBranches, readonly calls: EndingCalls) {}
 
   /** Undefined: nothing was committed. Continue with two phases, or roll back if the transaction is doomed. */
   async attempt(): Promise<Outcome | undefined> {
-    const {fate, links, own} = this;
+    const {state, links, own} = this;
     const writer = own.onlyUsed;
-    if (!writer || fate.hasOtherWork || !fate.obtained?.plan.allowsOnePhase(writer.held)) return undefined;
-    const ticket = fate.mayCommit() ? await writer.checkAlone() : undefined;
-    if (!ticket || !fate.mayCommit()) return undefined;
+    if (!writer || state.hasOtherWork || !state.obtained?.plan.allowsOnePhase(writer.held)) return undefined;
+    const ticket = state.mayCommit() ? await writer.checkAlone() : undefined;
+    if (!ticket || !state.mayCommit()) return undefined;
     this.#tickets = [ticket, ...own.tickets];
     const {outcome, onePhase, failure} = await this.calls.commit(
-      {localCommit: 'WANTED', tickets: this.#tickets, giveUp: new Deadline(links.commitForMs), signal: fate.signal});
+      {localCommit: 'WANTED', tickets: this.#tickets, giveUp: new Deadline(links.commitForMs), signal: state.signal});
     if (outcome.outcome === 'ABORTED') {
       await own.abandon();
       return outcome;
     }
     // A rollback that has started meanwhile sends NEVER, so nothing may be awaited between here and the COMMIT.
-    if (!fate.mayCommit() || onePhase === 'DECLINED') return undefined;
+    if (!state.mayCommit() || onePhase === 'DECLINED') return undefined;
     if (onePhase === 'GRANTED') return this.#commit(writer);
-    if (failure && isDenied(failure)) fate.doom('BRANCH_VOTED_NO', deniedWork(failure, {gtrid: fate.gtrid}));
-    fate.doom('CLIENT_ROLLBACK', new AssentError('UNAVAILABLE',
+    if (failure && isDenied(failure)) state.doom('BRANCH_VOTED_NO', deniedWork(failure, {gtrid: state.gtrid}));
+    state.doom('CLIENT_ROLLBACK', new AssentError('UNAVAILABLE',
       `the coordinator did not permit the commit: ${outcome.why ?? outcome.outcome}`,
-      {gtrid: fate.gtrid, retryable: true}));
+      {gtrid: state.gtrid, retryable: true}));
     return undefined;
   }
 
@@ -51,16 +51,16 @@ export class OnePhaseCommit {
   }
 
   async #commit(writer: OwnBranch): Promise<Outcome | undefined> {
-    const {fate, links} = this;
-    fate.commitSent = fate.localCommitSent = true;
+    const {state, links} = this;
+    state.commitSent = state.localCommitSent = true;
     const error = await writer.commitAlone();
     if (!error) {
       links.reports.add([writer.branch.gid]);
       return {...UNKNOWN, outcome: 'COMMITTED', applied: true};
     }
-    fate.doom('BRANCH_VOTED_NO', error);  // Explains an abort, if that is the outcome.
+    state.doom('BRANCH_VOTED_NO', error);  // Explains an abort, if that is the outcome.
     if (!hasCondition('COMMIT_REJECTED', 'COMMIT', error.cause)) return this.resolve(links.commitForMs);
-    fate.commitSent = fate.localCommitSent = false;
+    state.commitSent = state.localCommitSent = false;
     return undefined;
   }
 }

@@ -1,5 +1,5 @@
 // Tracks the calls of a transaction's methods, so that one that failed or is still running prevents the commit.
-import type {Fate} from '../branch/shared-state.js';
+import type {SharedState} from '../branch/shared-state.js';
 import {AssentError, isAccessDenied, StatementError} from '../values/errors.js';
 import {ignore} from '../values/patch.js';
 
@@ -28,11 +28,11 @@ interface Running {
 export class Operations {
   readonly #running = new Set<Running>();
 
-  constructor(readonly fate: Fate) {}
+  constructor(readonly state: SharedState) {}
 
   run<T>(name: string, work: () => Promise<T>): Promise<T> {
     // A late call cannot affect the outcome, so its rejection must stay unhandled if nothing awaits it.
-    if (this.fate.ended) return work();
+    if (this.state.ended) return work();
     const result = new Watched<T>((resolve) => {
       resolve(work().catch((error: unknown) => { throw this.#failed(error); })
         .finally(() => this.#running.delete(running)));
@@ -66,15 +66,15 @@ export class Operations {
   checkComplete(): void {
     const [running] = this.#running;
     if (!running) return;
-    this.fate.doom('CLIENT_ROLLBACK', new AssentError('INVALID_ARGUMENT',
+    this.state.doom('CLIENT_ROLLBACK', new AssentError('INVALID_ARGUMENT',
       `${running.name} was still running at commit: await all work in the transaction's function`,
-      {gtrid: this.fate.gtrid, branchCause: 'STATEMENT_RUNNING'}));
+      {gtrid: this.state.gtrid, branchCause: 'STATEMENT_RUNNING'}));
   }
 
   #failed(error: unknown): unknown {
     // For a StatementError the agent has said whether the branch can continue (keepOnError).
-    if (!this.fate.ended && !(error instanceof StatementError)) {
-      this.fate.doom(isAccessDenied(error) ? 'BRANCH_VOTED_NO' : 'CLIENT_ROLLBACK', error);
+    if (!this.state.ended && !(error instanceof StatementError)) {
+      this.state.doom(isAccessDenied(error) ? 'BRANCH_VOTED_NO' : 'CLIENT_ROLLBACK', error);
     }
     return error;
   }

@@ -37,7 +37,7 @@ export class Promotion {
   #first: OwnBranch | undefined;
   #running: Promise<void> | undefined;
 
-  constructor(readonly fate: State, readonly links: Links, readonly options: BeginOptions) {}
+  constructor(readonly state: State, readonly links: Links, readonly options: BeginOptions) {}
 
   /** Called before the first statement on a connection. False: that statement needs the promotion. */
   keepsLocal(branch: OwnBranch): boolean {
@@ -50,16 +50,16 @@ export class Promotion {
   run(): Promise<void> {
     return this.#running ??= this.#promote().catch((thrown: unknown) => {
       const error = thrown instanceof Interrupted ? thrown.reason : thrown;
-      this.fate.doom('CLIENT_ROLLBACK', error);
+      this.state.doom('CLIENT_ROLLBACK', error);
       throw error;
     });
   }
 
   async #promote(): Promise<void> {
-    const {fate} = this;
+    const {state} = this;
     const first = this.#first;
     this.links.needsCluster('a global transaction');
-    fate.checkTakesWork();
+    state.checkTakesWork();
     if (first && !first.modes.readOnly) await first.promote(() => this.#begin(first));
     else await this.#begin(undefined);
     first?.watchDeadline();
@@ -67,27 +67,27 @@ export class Promotion {
   }
 
   async #begin(first: OwnBranch | undefined): Promise<Registered | undefined> {
-    const {fate, links, options} = this;
-    const {left} = fate.deadline;
-    if (left === 0) fate.expire();
-    fate.checkTakesWork();
+    const {state, links, options} = this;
+    const {left} = state.deadline;
+    if (left === 0) state.expire();
+    state.checkTakesWork();
     const timeoutMs = left === Infinity ? undefined : left;
     const obtained = await this.#obtain(new PromotionPlan(links, {...options, timeoutMs}, first));
     const {gtrid, token, branches} = obtained.begun.reply;
-    if (fate.ended) {  // It was rolled back meanwhile, as a local transaction.
+    if (state.ended) {  // It was rolled back meanwhile, as a local transaction.
       links.coordinators.call(Rollback, {gtrid, token}, {giveUp: new Deadline(REPORT_FOR_MS)}).catch(ignore);
     } else {
-      fate.adopt(obtained);
-      fate.pinned = fate.enforcesDeadline = true;
-      fate.deadline = new Deadline(Math.min(fate.deadline.left, obtained.remainingMs));
+      state.adopt(obtained);
+      state.pinned = state.enforcesDeadline = true;
+      state.deadline = new Deadline(Math.min(state.deadline.left, obtained.remainingMs));
     }
-    fate.checkTakesWork();
+    state.checkTakesWork();
     return branches[0];
   }
 
   /** A waiting promotion holds a connection and locks, so only one waits during an outage. */
   async #obtain(plan: BeginPlan): Promise<Obtained> {
-    const {fate: {gtrid, signal}, links} = this;
+    const {state: {gtrid, signal}, links} = this;
     const probes = links.coordinators.leaderless;
     const unavailable = (why: string): AssentError => new AssentError('UNAVAILABLE',
       `the transaction could not become global: ${why}`, {gtrid, retryable: true});

@@ -17,25 +17,26 @@ export class Registration {
   #first: Promise<unknown> | undefined;
 
   /** `joinId` is set if the coordinator tracks this join. */
-  constructor(readonly fate: State, readonly links: Links, readonly joinId: string | undefined) {}
+  constructor(readonly state: State, readonly links: Links, readonly joinId: string | undefined) {}
 
   /** Only the agent checks `role`. Rejects with an AssentError, or Interrupted. */
   async register(resource: string, held: Held, role: string | undefined): Promise<Registered> {
-    const {fate, links} = this;
+    const {state, links} = this;
     if (!this.#first && !role) {
-      const registered = await (this.#first = beginAgain(fate, resource, held));
+      const registered = await (this.#first = beginAgain(state, resource, held));
       if (registered) return registered;
     }
     await this.#first;
-    fate.pinned = true;
-    const untracked = fate.origin === 'joined' && this.joinId === undefined;
-    const added = role || untracked || links.newer.isOutdated(fate.gtrid) ? undefined : await this.#add(resource, held);
+    state.pinned = true;
+    const untracked = state.origin === 'joined' && this.joinId === undefined;
+    const added = role || untracked || links.newer.isOutdated(state.gtrid) ? undefined :
+      await this.#add(resource, held);
     return added ?? this.#enlist(resource, held, role);
   }
 
   /** Undefined: the agent must enlist it. */
   async #add(resource: string, {pool, session}: Held): Promise<Registered | undefined> {
-    const {fate: {gtrid, token, origin, deadline, signal}, links: {agents, holding}, joinId} = this;
+    const {state: {gtrid, token, origin, deadline, signal}, links: {agents, holding}, joinId} = this;
     const finisher = origin !== 'joined' || (pool && holding.max > 0) ? 'APP' : 'AGENT';
     const appHeld = finisher === 'APP' ? session.describeVoter(gtrid, resource) : session.describe(finisher);
     const giveUp = new Deadline(Math.min(agents.retryForMs, deadline.left + DEADLINE_SLACK_MS));
@@ -51,17 +52,17 @@ export class Registration {
   }
 
   async #enlist(resource: string, {session}: Held, role: string | undefined): Promise<Registered> {
-    const {fate, links} = this;
-    const finisher = fate.origin === 'joined' ? 'AGENT' : 'APP';
+    const {state, links} = this;
+    const finisher = state.origin === 'joined' ? 'AGENT' : 'APP';
     const {reply, failed} = await links.agents.first(Enlist, {
-      gtrid: fate.gtrid, resource, openId: randomUUID(), appHeld: session.describe(finisher), role, token: fate.token,
-    }, resource, fate);
+      gtrid: state.gtrid, resource, openId: randomUUID(), appHeld: session.describe(finisher), role, token: state.token,
+    }, resource, state);
     if (failed) throw this.#failed(failed);
     return {...reply, finisher};
   }
 
   #failed({dooms, error}: WorkFailure): AssentError {
-    if (dooms) this.fate.doom(dooms, error);
+    if (dooms) this.state.doom(dooms, error);
     return error;
   }
 }

@@ -1,9 +1,9 @@
 // The state of a transaction in this process: how it was begun, and how far its commit has come.
-import {Fate} from '../branch/shared-state.js';
+import {SharedState} from '../branch/shared-state.js';
 import type {Outcome} from '../values/outcome.js';
 import type {Obtained} from './begin-calls.js';
 
-export class State extends Fate {
+export class State extends SharedState {
   /** Once a Rollback was sent, a later Commit must not be: work may be missing. */
   rollsBack = false;
   /** Commit was sent: from then on the outcome is the coordinators' to tell. */

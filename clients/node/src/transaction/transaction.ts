@@ -52,7 +52,7 @@ export class Transaction<Own extends Connections = Connections> {
   #opens = 0;
   readonly #ending: Ending;
 
-  readonly #fate: State;
+  readonly #state: State;
   readonly #links: Links;
   readonly #operations: Operations;
   readonly #promotion: Promotion | undefined;
@@ -65,15 +65,15 @@ export class Transaction<Own extends Connections = Connections> {
   readonly enlistments: Enlistments;
 
   /** @internal */
-  constructor(fate: State, links: Links, own: OwnBranches, join?: JoinCalls, promotion?: Promotion) {
-    this.#fate = fate;
+  constructor(state: State, links: Links, own: OwnBranches, join?: JoinCalls, promotion?: Promotion) {
+    this.#state = state;
     this.#links = links;
-    this.#ending = new Ending(fate, links, own, join);
-    this.#operations = new Operations(fate);
-    this.hooks = new CommitHooks(fate, links);
+    this.#ending = new Ending(state, links, own, join);
+    this.#operations = new Operations(state);
+    this.hooks = new CommitHooks(state, links);
     this.#promotion = promotion;
-    this.enlistments = new Enlistments(fate, links, own, this.#operations, (resource) => this.#branches.has(resource),
-      new Registration(fate, links, join?.joinId), promotion);
+    this.enlistments = new Enlistments(state, links, own, this.#operations, (resource) => this.#branches.has(resource),
+      new Registration(state, links, join?.joinId), promotion);
   }
 
   /** The global transaction ID. Store it before the commit if another process may have to query the outcome. */
@@ -81,8 +81,8 @@ export class Transaction<Own extends Connections = Connections> {
     if (this.#promotion?.done === false) {
       throw invalid('this transaction is still local, and has no gtrid or context: await tx.promote() first');
     }
-    this.#fate.pinned = true;
-    return this.#links.testMode ? TEST_GTRID : this.#fate.gtrid;
+    this.#state.pinned = true;
+    return this.#links.testMode ? TEST_GTRID : this.#state.gtrid;
   }
 
   /** Makes a local transaction global, so that `gtrid`, `context` and `headers` can be read. A second database does
@@ -96,23 +96,23 @@ export class Transaction<Own extends Connections = Connections> {
 
   /** The W3C Trace Context header for child spans. Empty if the transaction began without one. */
   get traceparent(): string {
-    const traceparent = this.#fate.obtained?.traceparent ?? '';
-    if (traceparent) this.#fate.pinned = true;
+    const traceparent = this.#state.obtained?.traceparent ?? '';
+    if (traceparent) this.#state.pinned = true;
     return traceparent;
   }
 
   /** A transaction with this `clientKey` has already committed: there is nothing to do. */
-  get alreadyCommitted(): boolean { return this.#fate.origin === 'committed-before'; }
+  get alreadyCommitted(): boolean { return this.#state.origin === 'committed-before'; }
 
   /** The time left until the transaction times out and is rolled back. Infinity while it has no timeout. */
-  get remainingMs(): number { return this.#fate.deadline.left; }
+  get remainingMs(): number { return this.#state.deadline.left; }
 
   /** The value of the header `assent-transaction`, which a called service passes to `client.join`. With an access
    * policy it contains a secret: don't log it. */
   get context(): string {
-    this.#fate.noteOtherWork();
+    this.#state.noteOtherWork();
     const remainingMs = this.remainingMs === Infinity ? DEFAULT_TIMEOUT_MS : this.remainingMs;
-    return writeContext({gtrid: this.gtrid, remainingMs, token: this.#fate.token});
+    return writeContext({gtrid: this.gtrid, remainingMs, token: this.#state.token});
   }
   get headers(): {readonly [TRANSACTION_HEADER]: string} { return {[TRANSACTION_HEADER]: this.context}; }
 
@@ -175,19 +175,19 @@ export class Transaction<Own extends Connections = Connections> {
   /** Takes a named lock until the transaction has ended in every database, and returns its fencing token. */
   lock(name: string, options: LockOptions = {}): Promise<bigint> {
     return this.#operations.run('a request for a named lock', async () => {
-      this.#fate.checkTakesWork();
+      this.#state.checkTakesWork();
       if (this.#promotion) await this.#promotion.run();
-      this.#fate.noteOtherWork();
+      this.#state.noteOtherWork();
       // The previous transaction holds its locks until its branches are reported.
       await this.#links.reports.flush();
-      return acquire(this.#links, name, {gtrid: this.gtrid}, options, this.#fate.signal, this.#fate.token);
+      return acquire(this.#links, name, {gtrid: this.gtrid}, options, this.#state.signal, this.#state.token);
     });
   }
 
   /** Runs `hook` after the global commit, outside the transaction. An error of the hook becomes a process warning. */
   afterCommit(hook: () => unknown): void {
     if (typeof hook !== 'function') throw invalid(`afterCommit: the hook is of type ${typeof hook}; pass a function`);
-    this.#fate.checkTakesWork();
+    this.#state.checkTakesWork();
     this.hooks.add(hook);
   }
 
@@ -213,9 +213,9 @@ export class Transaction<Own extends Connections = Connections> {
 
   /** Prevents the commit, regardless of later calls. */
   async rollbackOnly(why: string): Promise<void> {
-    this.#fate.doom('CLIENT_ROLLBACK', new AssentError('ABORTED', why, {gtrid: this.#fate.gtrid}));
+    this.#state.doom('CLIENT_ROLLBACK', new AssentError('ABORTED', why, {gtrid: this.#state.gtrid}));
     // Who began it may not hear of it otherwise.
-    if (this.#fate.origin === 'joined') await this.#ending.rollback();
+    if (this.#state.origin === 'joined') await this.#ending.rollback();
   }
 
   /** Commits in all databases or in none, retrying after lost replies, restarts and leader changes. Throws
@@ -234,9 +234,9 @@ export class Transaction<Own extends Connections = Connections> {
   }
 
   async #commit(options: CommitOptions): Promise<Outcome> {
-    if (this.#fate.origin !== 'joined') await this.#endWork();
+    if (this.#state.origin !== 'joined') await this.#endWork();
     const outcome = await this.#ending.commit(options).catch((error: unknown) => {
-      if (error instanceof UnknownOutcomeError && !this.#fate.local) this.hooks.runWhenCommitted();
+      if (error instanceof UnknownOutcomeError && !this.#state.local) this.hooks.runWhenCommitted();
       this.hooks.close();
       throw error;
     });
@@ -261,7 +261,7 @@ export class Transaction<Own extends Connections = Connections> {
   }
 
   /** @internal Commit was sent, whatever came of it. */
-  get commitSent(): boolean { return this.#fate.commitSent; }
+  get commitSent(): boolean { return this.#state.commitSent; }
 
   /** @internal The function of the transaction threw: rolls back, and answers what to throw. */
   giveUp(error: unknown): Promise<unknown> { return this.#ending.giveUp(error); }
@@ -274,9 +274,9 @@ export class Transaction<Own extends Connections = Connections> {
 
   /** @internal For the test mode, in which frameworks commit by themselves. */
   checkMayCommit(): void {
-    if (this.#fate.signal.aborted) throw this.#fate.signal.reason;
-    if (this.remainingMs === 0) this.#fate.expire();
-    this.#fate.checkTakesWork();
+    if (this.#state.signal.aborted) throw this.#state.signal.reason;
+    if (this.remainingMs === 0) this.#state.expire();
+    this.#state.checkTakesWork();
   }
 
   #refuseInScope(method: string): void {
@@ -313,21 +313,21 @@ export class Transaction<Own extends Connections = Connections> {
   }
 
   #checkComplete(): void {
-    if (this.#fate.signal.aborted) this.#fate.doom('CLIENT_ROLLBACK', this.#fate.signal.reason);
+    if (this.#state.signal.aborted) this.#state.doom('CLIENT_ROLLBACK', this.#state.signal.reason);
     for (const guard of this.enlistments.guards) guard.checkComplete();
     this.#operations.checkComplete();
   }
 
   /** Stops accepting work. */
   async #endWork(): Promise<void> {
-    if (this.#fate.ended) return;
+    if (this.#state.ended) return;
     this.enlistments.warnIfUnreached();
     if (this.workChecked) this.#checkComplete();
     else await this.checkWork();
-    if (this.#fate.enforcesDeadline && this.remainingMs === 0) this.#fate.expire();
+    if (this.#state.enforcesDeadline && this.remainingMs === 0) this.#state.expire();
     // A branch that is prepared now would keep its locks until the deadline.
-    if (this.#links.activity.closed.aborted) this.#fate.doom('CLIENT_ROLLBACK', clientClosed());
-    this.#fate.ended = true;
+    if (this.#links.activity.closed.aborted) this.#state.doom('CLIENT_ROLLBACK', clientClosed());
+    this.#state.ended = true;
   }
 
   async #execute<Row>(resource: string, statements: readonly BatchStatement[],
@@ -364,8 +364,8 @@ export class Transaction<Own extends Connections = Connections> {
       if (this.enlistments.has(resource)) {
         throw invalid(`${resource} uses an enlisted connection: use tx.connections.${resource}`);
       }
-      this.#fate.noteOtherWork();
-      branch = new AgentBranch(resource, options, this.#fate, this.#links, () => this.#nextOpenId());
+      this.#state.noteOtherWork();
+      branch = new AgentBranch(resource, options, this.#state, this.#links, () => this.#nextOpenId());
       this.#branches.set(resource, branch);
     }
     return branch;

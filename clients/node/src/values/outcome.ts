@@ -48,7 +48,7 @@ export const wordOf = (outcome: OutcomeName): OutcomeWord =>
 
 export const isSettled = ({outcome}: {outcome: OutcomeName}): boolean => wordOf(outcome) !== 'UNKNOWN';
 
-export function abortPasses({reason, branchCause}: Pick<Abort, 'reason' | 'branchCause'>): boolean {
+export function isTransientAbort({reason, branchCause}: Pick<Abort, 'reason' | 'branchCause'>): boolean {
   switch (reason) {
     case 'DEADLINE_PASSED':
     case 'PREPARE_TIMEOUT':

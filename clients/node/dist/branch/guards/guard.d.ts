@@ -1,12 +1,12 @@
 import type { Borrower } from '../../drivers/borrower.js';
 import { AssentError } from '../../values/errors.js';
 import type { LocalCall } from '../../values/scope.js';
-import type { Fate } from '../shared-state.js';
+import type { SharedState } from '../shared-state.js';
 import { type BranchSession } from './local-transactions.js';
 export declare class Guard {
     #private;
     readonly resource: string;
-    readonly fate: Fate;
+    readonly state: SharedState;
     readonly session: BranchSession;
     /** For `tx.connections`, and for calls that are made directly on the connection. */
     readonly main: Borrower;
@@ -18,7 +18,7 @@ export declare class Guard {
     lost: AssentError | undefined;
     /** The application has submitted a statement. */
     used: boolean;
-    constructor(resource: string, fate: Fate, session: BranchSession);
+    constructor(resource: string, state: SharedState, session: BranchSession);
     borrow(localCalls: readonly LocalCall[]): Borrower;
     /** The session may have settings or locks that the application meant to remove: it has discarded the connection, a
      * statement was refused, or the transaction failed before a borrower had finished. */

@@ -20,7 +20,7 @@ const STOP_WAIT_MS = 1000;
 const CONTROL = new Set(['begin', 'commit', 'rollback', 'set-transaction', 'set-default']);
 class Guard {
     resource;
-    fate;
+    state;
     session;
     /** For `tx.connections`, and for calls that are made directly on the connection. */
     main = this.borrow([]);
@@ -46,9 +46,9 @@ class Guard {
     #dirty = false;
     /** The unreleased borrowers that may have changed the session. */
     #checkouts = new Set();
-    constructor(resource, fate, session) {
+    constructor(resource, state, session) {
         this.resource = resource;
-        this.fate = fate;
+        this.state = state;
         this.session = session;
         this.#locals = new local_transactions_js_1.LocalTransactions(session);
     }
@@ -92,7 +92,7 @@ class Guard {
     }
     /** The session may have settings or locks that the application meant to remove: it has discarded the connection, a
      * statement was refused, or the transaction failed before a borrower had finished. */
-    get dirty() { return this.#dirty || (this.#checkouts.size > 0 && this.fate.doomed !== undefined); }
+    get dirty() { return this.#dirty || (this.#checkouts.size > 0 && this.state.doomed !== undefined); }
     /** Begins the branch for its first statement, and throws if that may not run. */
     async begin() {
         this.#beginning = true;
@@ -135,7 +135,7 @@ class Guard {
     checkComplete() {
         const unfinished = this.#running?.call ?? this.#queue[0];
         if (this.failure) {
-            this.fate.doom('BRANCH_VOTED_NO', this.failure);
+            this.state.doom('BRANCH_VOTED_NO', this.failure);
         }
         else if (unfinished) {
             this.#abort(`${(0, screen_js_1.excerpt)(unfinished.operation.sql)} was still running at commit: await every statement`);
@@ -176,7 +176,7 @@ class Guard {
         }
         const finished = this.#run(call).catch((error) => {
             this.#abort(error);
-            this.#reject(call, this.fate.doomed?.error ?? error);
+            this.#reject(call, this.state.doomed?.error ?? error);
         }).then(() => {
             this.#running = undefined;
             this.#advance();
@@ -205,7 +205,7 @@ class Guard {
                     'must commit independently, wrap it in outside()');
             }
             this.#advance();
-        }, reads.length > 0 ? READ_WAIT_MS : Math.min(WRITE_WAIT_MS, this.fate.deadline.left));
+        }, reads.length > 0 ? READ_WAIT_MS : Math.min(WRITE_WAIT_MS, this.state.deadline.left));
     }
     async #run(call) {
         const { operation, borrower } = call;
@@ -327,10 +327,10 @@ class Guard {
         else
             operation.fail(error); });
     }
-    get #active() { return !this.#stopped && !this.fate.ended && !this.fate.doomed; }
+    get #active() { return !this.#stopped && !this.state.ended && !this.state.doomed; }
     /** The error for a statement that comes too late. */
     refusal() {
-        const { doomed, ended, gtrid, signal } = this.fate;
+        const { doomed, ended, gtrid, signal } = this.state;
         if (signal.aborted && !ended)
             return signal.reason;
         return new errors_js_1.AssentError('NOT_ACTIVE', doomed ?
@@ -343,13 +343,13 @@ class Guard {
         if (!this.#active)
             return;
         const misuse = typeof why === 'string' || why instanceof errors_js_1.AssentError;
-        this.fate.doom('BRANCH_VOTED_NO', this.failure ?? this.lost ??
+        this.state.doom('BRANCH_VOTED_NO', this.failure ?? this.lost ??
             (misuse ? this.#misuse(`${this.resource}: ${(0, errors_js_1.messageOf)(why)}`) : (0, driver_errors_js_1.driverFailure)('a savepoint', why, this.#place)));
         this.#advance();
     }
     #misuse(message) {
         return new errors_js_1.AssentError('INVALID_ARGUMENT', message, { ...this.#place, branchCause: 'MISUSE' });
     }
-    get #place() { return { gtrid: this.fate.gtrid, resource: this.resource }; }
+    get #place() { return { gtrid: this.state.gtrid, resource: this.resource }; }
 }
 exports.Guard = Guard;

@@ -6,7 +6,7 @@ import {ignore} from '../../values/patch.js';
 import type {LocalCall} from '../../values/scope.js';
 import {finishesWithin} from '../../values/time.js';
 import {clearTimeout, nextTick, setTimeout} from '../../values/timers.js';
-import type {Fate} from '../shared-state.js';
+import type {SharedState} from '../shared-state.js';
 import {Checkouts} from './checkouts.js';
 import {LocalTransactions, type BranchSession} from './local-transactions.js';
 import {PRISMA_REFUSED, PrismaCheckouts} from './prisma.js';
@@ -57,7 +57,7 @@ export class Guard {
   /** The unreleased borrowers that may have changed the session. */
   readonly #checkouts = new Set<Borrower>();
 
-  constructor(readonly resource: string, readonly fate: Fate, readonly session: BranchSession) {
+  constructor(readonly resource: string, readonly state: SharedState, readonly session: BranchSession) {
     this.#locals = new LocalTransactions(session);
   }
 
@@ -98,7 +98,7 @@ export class Guard {
 
   /** The session may have settings or locks that the application meant to remove: it has discarded the connection, a
    * statement was refused, or the transaction failed before a borrower had finished. */
-  get dirty(): boolean { return this.#dirty || (this.#checkouts.size > 0 && this.fate.doomed !== undefined); }
+  get dirty(): boolean { return this.#dirty || (this.#checkouts.size > 0 && this.state.doomed !== undefined); }
 
   /** Begins the branch for its first statement, and throws if that may not run. */
   async begin(): Promise<void> {
@@ -143,7 +143,7 @@ export class Guard {
   checkComplete(): void {
     const unfinished = this.#running?.call ?? this.#queue[0];
     if (this.failure) {
-      this.fate.doom('BRANCH_VOTED_NO', this.failure);
+      this.state.doom('BRANCH_VOTED_NO', this.failure);
     } else if (unfinished) {
       this.#abort(`${excerpt(unfinished.operation.sql)} was still running at commit: await every statement`);
     } else if (this.#locals.open) {
@@ -182,7 +182,7 @@ export class Guard {
     }
     const finished = this.#run(call).catch((error: unknown) => {
       this.#abort(error);
-      this.#reject(call, this.fate.doomed?.error ?? error);
+      this.#reject(call, this.state.doomed?.error ?? error);
     }).then(() => {
       this.#running = undefined;
       this.#advance();
@@ -211,7 +211,7 @@ export class Guard {
           'must commit independently, wrap it in outside()');
       }
       this.#advance();
-    }, reads.length > 0 ? READ_WAIT_MS : Math.min(WRITE_WAIT_MS, this.fate.deadline.left));
+    }, reads.length > 0 ? READ_WAIT_MS : Math.min(WRITE_WAIT_MS, this.state.deadline.left));
   }
 
   async #run(call: Call): Promise<void> {
@@ -316,11 +316,11 @@ export class Guard {
     nextTick(() => { if (cleanup) operation.succeed(); else operation.fail(error); });
   }
 
-  get #active(): boolean { return !this.#stopped && !this.fate.ended && !this.fate.doomed; }
+  get #active(): boolean { return !this.#stopped && !this.state.ended && !this.state.doomed; }
 
   /** The error for a statement that comes too late. */
   refusal(): unknown {
-    const {doomed, ended, gtrid, signal} = this.fate;
+    const {doomed, ended, gtrid, signal} = this.state;
     if (signal.aborted && !ended) return signal.reason;
     return new AssentError('NOT_ACTIVE', doomed ?
       `transaction ${gtrid} accepts no more statements: ${messageOf(doomed.error)}` :
@@ -332,7 +332,7 @@ export class Guard {
   #abort(why: unknown): void {
     if (!this.#active) return;
     const misuse = typeof why === 'string' || why instanceof AssentError;
-    this.fate.doom('BRANCH_VOTED_NO', this.failure ?? this.lost ??
+    this.state.doom('BRANCH_VOTED_NO', this.failure ?? this.lost ??
       (misuse ? this.#misuse(`${this.resource}: ${messageOf(why)}`) : driverFailure('a savepoint', why, this.#place)));
     this.#advance();
   }
@@ -341,5 +341,5 @@ export class Guard {
     return new AssentError('INVALID_ARGUMENT', message, {...this.#place, branchCause: 'MISUSE'});
   }
 
-  get #place(): {gtrid: string; resource: string} { return {gtrid: this.fate.gtrid, resource: this.resource}; }
+  get #place(): {gtrid: string; resource: string} { return {gtrid: this.state.gtrid, resource: this.resource}; }
 }
