@@ -36,7 +36,7 @@ var _a;
 Object.defineProperty(exports, "__esModule", { value: true });
 exports.UnknownOutcomeError = exports.StatementError = exports.AtomicityViolatedError = exports.AssentError = exports.AbortedError = exports.outside = exports.decimal = exports.currentTransaction = exports.Client = void 0;
 // What `import ... from 'assent'` gives.
-const client_js_1 = require("./integrations/client.js");
+const client_js_1 = require("./client.js");
 const copies_js_1 = require("./values/copies.js");
 const transactions = __importStar(require("./transaction/transaction.js"));
 const decimals = __importStar(require("./values/decimal.js"));

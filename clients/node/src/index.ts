@@ -1,5 +1,5 @@
 // What `import ... from 'assent'` gives.
-import {Client as OwnClient} from './integrations/client.js';
+import {Client as OwnClient} from './client.js';
 import {shareAmongCopies} from './values/copies.js';
 import * as transactions from './transaction/transaction.js';
 import * as decimals from './values/decimal.js';
@@ -28,9 +28,9 @@ export type {Transaction, BatchStatement, ExecuteOptions} from './transaction/tr
 export type {AskOptions, AskResult} from './api/ask.js';
 export type {BatchOptions, ResourceStatement} from './api/batch.js';
 export type {EnlistOptions} from './branch/pool.js';
-export type {Middleware, MiddlewareOptions} from './integrations/middleware.js';
-export type {ScopeOptions, Sources, Transactions} from './integrations/scope.js';
-export type {TransactionOf} from './integrations/frameworks.js';
+export type {Middleware, MiddlewareOptions} from './integrations/http/middleware.js';
+export type {ScopeOptions, Sources, Transactions} from './integrations/scopes/scope.js';
+export type {TransactionOf} from './integrations/scopes/frameworks.js';
 export type {JoinOptions} from './api/join.js';
 export type {LockOptions, NamedLock} from './transaction/locks.js';
 export type {AgentAddresses} from './transport/addresses.js';

@@ -1,6 +1,7 @@
 // The layers of clients/node/src. Each may import only those after it; `wire` is the runtime of the generated code.
 const LAYERS = ['integrations', 'api', 'transaction', 'branch', 'drivers', 'transport', 'values', 'generated', 'wire'];
 const SOURCES = '^clients/node/src/';
+const TOP_LEVEL = `${SOURCES}(index|client)\\.`;
 
 /** @type {(layers: string[]) => string} */
 const within = (layers) => `${SOURCES}(${layers.join('|')})/`;
@@ -9,7 +10,7 @@ export default {
   forbidden: [
     {name: 'no-cycle', from: {}, to: {circular: true}},
     {name: 'no-unresolved-import', from: {}, to: {couldNotResolve: true}},
-    {name: 'no-file-outside-the-layers', from: {}, to: {path: SOURCES, pathNot: [within(LAYERS), `${SOURCES}index`]}},
+    {name: 'no-file-outside-the-layers', from: {}, to: {path: SOURCES, pathNot: [within(LAYERS), TOP_LEVEL]}},
     ...LAYERS.map((layer, index) => ({
       name: `layer-${layer}`, from: {path: within([layer])}, to: {path: SOURCES, pathNot: within(LAYERS.slice(index))},
     })),

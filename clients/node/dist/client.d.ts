@@ -1,0 +1,28 @@
+import { CoreClient } from './api/client.js';
+import { type ClientOptions } from './api/connect.js';
+import type { EnlistOptions } from './branch/pool.js';
+import { type Middleware, type MiddlewareOptions } from './integrations/http/middleware.js';
+import { type ScopeOptions, type Sources, type Transactions } from './integrations/scopes/scope.js';
+import type { Transaction } from './transaction/transaction.js';
+type ScopeWork<Of extends Sources, T> = (transactions: Transactions<Of>, tx: Transaction) => T | PromiseLike<T>;
+export declare class Client extends CoreClient {
+    #private;
+    constructor(options?: ClientOptions);
+    /** Runs `work` in a transaction of each source, and commits all of them or none. `work` receives the frameworks' own
+     * transaction objects. While it uses only one, that is an ordinary transaction, which needs no server of Assent.
+     *
+     * If `clientKey` has already been committed, `work` is skipped and the result is undefined. */
+    scope<Of extends Sources, T>(sources: Of, work: ScopeWork<Of, T>, options: ScopeOptions<Of> & {
+        clientKey: string;
+    }): Promise<T | undefined>;
+    scope<Of extends Sources, T>(sources: Of, work: ScopeWork<Of, T>, options?: ScopeOptions<Of>): Promise<T>;
+    /** Prepares a pool of pg, mysql2 or mariadb for `scope`, if a framework hides it: Prisma, Kysely and MikroORM do.
+     * Outside a scope the pool works as before. Returns `pool`. */
+    manage<Pool extends object>(pool: Pool): Pool;
+    /** Makes a pool of pg or mysql2, or an instance of Knex, Drizzle, TypeORM or Sequelize, take part in every
+     * transaction and join of this client that uses it. For Kysely, pass the dialect's pool. Returns `source`. */
+    attach<Source extends object>(resource: string, source: Source, options?: EnlistOptions): Source;
+    /** Express-style middleware: a request with the header `assent-transaction` is handled as a join. */
+    middleware(options?: MiddlewareOptions): Middleware;
+}
+export {};

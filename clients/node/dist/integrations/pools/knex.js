@@ -1,0 +1,39 @@
+"use strict";
+Object.defineProperty(exports, "__esModule", { value: true });
+exports.shareKnex = shareKnex;
+// Knex keeps a pool of its own, behind its client's acquireConnection and releaseConnection.
+const borrower_js_1 = require("../../drivers/borrower.js");
+const handle_js_1 = require("../../drivers/handle.js");
+const library_internals_js_1 = require("../../values/library-internals.js");
+const patch_js_1 = require("../../values/patch.js");
+const scope_js_1 = require("../../values/scope.js");
+const driver_pools_js_1 = require("./driver-pools.js");
+const knex_hooks_js_1 = require("./knex-hooks.js");
+const shared_pool_js_1 = require("./shared-pool.js");
+function shareKnex(client) {
+    (0, library_internals_js_1.checkSupported)('Knex', client);
+    const shared = new shared_pool_js_1.SharedPool(async () => {
+        const connection = await client.acquireConnection();
+        return { connection, release: (closed) => {
+                // Knex logs this mark as a warning. It recognizes a closed connection of mysql2 without it.
+                if (closed && !('threadId' in connection))
+                    connection[library_internals_js_1.KNEX_DISPOSED] = 'closed by Assent';
+                return client.releaseConnection(connection);
+            } };
+    });
+    (0, patch_js_1.patch)(client, 'acquireConnection', (original) => shared.checkOut(original));
+    (0, driver_pools_js_1.routeRelease)(client, 'releaseConnection');
+    // The cancellation misses a statement that is still waiting for its turn on the shared connection.
+    (0, patch_js_1.patch)(client, 'cancelQuery', (original, args) => {
+        (0, handle_js_1.borrowerOf)(args[0])?.abort(borrower_js_1.KNEX_TIMEOUT);
+        return (0, scope_js_1.unscoped)(() => original(...args));
+    });
+    (0, patch_js_1.patch)(client, 'transaction', (original, [container, ...rest]) => {
+        const withHooks = (trx) => {
+            (0, knex_hooks_js_1.deferHooks)(trx);
+            return container(trx);
+        };
+        return (0, scope_js_1.inLocalCall)(() => original(shared.isShared() ? withHooks : container, ...rest));
+    });
+    return shared;
+}

@@ -1,0 +1,24 @@
+import type { Lease, Pool } from '../../branch/pool.js';
+import { type Scope } from '../../values/scope.js';
+import { Waiters } from './waiters.js';
+/** The transaction in which a pool lent this connection, if any. */
+export declare const transactionOf: (connection: unknown) => Scope["tx"] | undefined;
+export declare class SharedPool implements Pool {
+    #private;
+    readonly lease: () => Promise<Lease>;
+    readonly isolation?: string | undefined;
+    readonly attachments: Pool['attachments'];
+    readonly waiters: Waiters;
+    readonly isExhausted: () => boolean;
+    constructor(lease: () => Promise<Lease>, isolation?: string | undefined);
+    /** Returns a handle inside a transaction, and undefined outside. */
+    borrow(): Promise<object> | undefined;
+    /** Whether the running code is in a transaction whose checkouts share one connection of this pool. */
+    isShared(): boolean;
+    /** As `borrow`, but uses the pool's own method outside a transaction. */
+    checkOut(original: () => unknown): Promise<object>;
+    /** Calls the pool's own method for a checkout. */
+    waitFor(original: () => unknown): Promise<unknown>;
+    /** Makes a connection that is lent outside a transaction refuse statements from inside one. */
+    watch(connection: object): object;
+}

@@ -1,0 +1,39 @@
+import type { Lent } from '../../branch/connections.js';
+/** The object through which a framework or a pool works inside its transaction. */
+export type TransactionOf<Source> = Source extends {
+    $transaction: unknown;
+} ? Omit<Source, '$connect' | '$disconnect' | '$on' | '$use' | '$extends'> : Source extends {
+    transactional: unknown;
+} ? Source : Source extends {
+    createQueryRunner: unknown;
+    manager: infer Manager;
+} ? Manager : Source extends {
+    transactionProvider(config?: never): () => Promise<infer Trx>;
+} ? Trx : Source extends {
+    getQueryInterface: unknown;
+    transaction(options?: never): Promise<infer Local>;
+} ? Local : Source extends {
+    selectFrom: unknown;
+    transaction(): {
+        execute(work: (trx: infer Trx) => never): unknown;
+    };
+} ? Trx : Source extends {
+    getRepository: unknown;
+} ? Source : Source extends {
+    transaction(work: (tx: infer Tx) => never, config?: never): unknown;
+} ? Tx : Lent<Source>;
+type Work = (transaction: object) => Promise<void>;
+export interface Framework {
+    /** Commits if `work` resolves, and rolls back if it rejects. `committed` reports the scope's outcome to hooks. */
+    run(work: Work, options: object | undefined, committed: () => boolean): unknown;
+    /** The instance leads to its pool, so the application need not pass that to `client.manage`. */
+    readonly owner?: object | undefined;
+    /** It may call the application's listeners between the end of `work` and COMMIT. */
+    readonly flushes?: boolean;
+    /** Whether application code may be waiting for the end of the transaction. */
+    hasHooks?(): boolean;
+    /** Those hooks may send statements on the transaction's connection. */
+    readonly hooksUseConnection?: boolean;
+}
+export declare function frameworkOf(resource: string, source: unknown, testMode: boolean): Framework;
+export {};

@@ -1,0 +1,25 @@
+import { type TransactionOptions } from '../../api/client.js';
+import type { Links } from '../../branch/links.js';
+import { type TransactionOf } from './frameworks.js';
+import type { Participant } from './members.js';
+/** By resource: an instance of a supported framework, or a pool of pg or mysql2. */
+export type Sources = Readonly<Record<string, object>>;
+/** By resource: the framework's own transaction object, or a connection of the pool. */
+export type Transactions<Of extends Sources> = {
+    readonly [Resource in keyof Of]: TransactionOf<Of[Resource]>;
+};
+export interface ScopeOptions<Of extends Sources = Sources> extends Omit<TransactionOptions, 'connections' | 'onePhase' | 'localFirst' | 'protocol'> {
+    /** By resource: the options of the framework's transaction, such as `{isolationLevel: 'Serializable'}`. */
+    transactionOptions?: {
+        readonly [Resource in keyof Of]?: object;
+    };
+    /** The request's header `assent-transaction`. If it is set, the scope joins the caller's transaction. */
+    context?: string | readonly string[] | undefined;
+    /** With `context`: the idempotency key of the join. A repeated call returns a clone of the first result. */
+    key?: string | undefined;
+    /** With `key`: a digest of the request. The same key with another fingerprint is refused. */
+    fingerprint?: string | undefined;
+}
+export declare function checkScope(work: unknown, options: ScopeOptions): void;
+/** In a fixed order, so that scopes cannot deadlock on two exhausted pools. */
+export declare function participantsOf(links: Links, sources: Sources, { transactionOptions }: ScopeOptions): Participant[];

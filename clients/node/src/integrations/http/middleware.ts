@@ -1,0 +1,126 @@
+// Express-style middleware that runs a request as a join of its caller's transaction.
+import {AsyncResource} from 'node:async_hooks';
+import type {IncomingMessage, ServerResponse} from 'node:http';
+import {join} from '../../api/join.js';
+import type {Connections} from '../../branch/connections.js';
+import type {Links} from '../../branch/links.js';
+import {currentTransaction, type Transaction} from '../../transaction/transaction.js';
+import {TRANSACTION_HEADER} from '../../values/context.js';
+import {AssentError, type ErrorCode} from '../../values/errors.js';
+import {checkOptions, type OptionTypes} from '../../values/options.js';
+import {patch} from '../../values/patch.js';
+import {unscoped} from '../../values/scope.js';
+import {finishesWithin} from '../../values/time.js';
+import {nextTurn} from '../../values/timers.js';
+import {warn} from '../../values/warnings.js';
+import {discardUnreadBody, fingerprintOf} from './fingerprint.js';
+import {HeldResponse, type StoredResponse} from './held-response.js';
+
+export interface MiddlewareOptions {
+  /** Whether a status below 500 fails the join, and so aborts the transaction. Default: 400 and above. */
+  failsOn?: (status: number) => boolean;
+  /** Pools to enlist in every join. Those of `client.attach` need not be listed. */
+  connections?: Connections;
+}
+
+export type Middleware = (request: IncomingMessage, response: ServerResponse, next: () => unknown) => void;
+
+const OPTIONS: OptionTypes<MiddlewareOptions> = {failsOn: 'function', connections: 'object'};
+const STATUS: Partial<Record<ErrorCode, number>> = {
+  INVALID_ARGUMENT: 400, ACCESS_DENIED: 403, NOT_ACTIVE: 409, ABORTED: 409, KEY_IN_USE: 409, ALREADY_JOINED: 410,
+  KEY_MISMATCH: 422, UNSUPPORTED: 501, UNAVAILABLE: 503, LIMIT: 503, UNKNOWN_OUTCOME: 503,
+};
+
+// A request can pass the middleware twice, for example in the application and in a router.
+const joined = new WeakSet<IncomingMessage>();
+const watchedSockets = new WeakSet<IncomingMessage['socket']>();
+const destroyListeners = new WeakMap<Transaction, () => void>();
+
+class FailingResponse extends Error {
+  constructor(readonly content: StoredResponse) { super(`the handler responded with status ${content.status}`); }
+}
+
+function responseFor(error: unknown): StoredResponse {
+  if (error instanceof FailingResponse) return error.content;
+  if (!(error instanceof AssentError)) warn('a joined request failed', error);
+  const {code, message} = error instanceof AssentError ? error : new AssentError('INTERNAL', 'the handler failed');
+  return {
+    status: STATUS[code] ?? 500, headers: {'content-type': 'application/json'},
+    body: Buffer.from(JSON.stringify({code, message})),
+  };
+}
+
+// Express reports an exception that follows the response's headers only by destroying the socket. Unlike a
+// disconnect, that happens in the scope of the join.
+function onDestroyedByHandler({socket}: IncomingMessage, tx: Transaction, listener: () => void): void {
+  destroyListeners.set(tx, listener);
+  if (watchedSockets.has(socket)) return;
+  watchedSockets.add(socket);
+  patch(socket, 'destroy', (original, args) => {
+    const current = currentTransaction();
+    if (current) destroyListeners.get(current)?.();
+    return original(...args);
+  });
+}
+
+async function runHandler(tx: Transaction, request: IncomingMessage, held: HeldResponse, next: () => unknown):
+  Promise<StoredResponse> {
+  tx.enlistments.servesRequest = true;
+  // Events come from the socket, so their listeners would run outside the transaction.
+  const context = new AsyncResource('assent.request');
+  patch(request, 'emit', (original, args) => context.runInAsyncScope(original, undefined, ...args));
+  const destroyed = new Promise((_, reject) => {
+    onDestroyedByHandler(request, tx, () => {
+      reject(new AssentError('ABORTED', 'the handler failed after it had started its response'));
+    });
+  });
+  const respond = async (): Promise<void> => {
+    await Promise.all([next(), held.ended]);
+    // Express takes up to two turns of the event loop to report an exception that follows the response.
+    await nextTurn();
+    await nextTurn();
+  };
+  const handled = Promise.race([destroyed, respond()]);
+  if (!await finishesWithin(handled, tx.remainingMs)) {
+    throw new AssentError('NOT_ACTIVE', "the handler did not respond before the transaction's deadline");
+  }
+  await handled;
+  return held.content;
+}
+
+export function middleware(links: Links, options: MiddlewareOptions): Middleware {
+  checkOptions('middleware', options, OPTIONS);
+  const {connections, failsOn = (status: number) => status >= 400} = options;
+  const serve = async (request: IncomingMessage & {originalUrl?: string}, held: HeldResponse, next: () => unknown):
+    Promise<StoredResponse> => {
+    const target = `${request.method ?? ''} ${request.originalUrl ?? request.url ?? ''}`;
+    const key = request.headers['idempotency-key']?.toString();
+    const fingerprint = key && await fingerprintOf(request, target);
+    const label = target.replace(/\?.*/s, '').replace(/[^ -~]/g, '?').slice(0, 128);
+    return join(links, request.headers[TRANSACTION_HEADER], async (tx) => {
+      const content = await runHandler(tx, request, held, next);
+      if (content.status >= 500 || failsOn(content.status)) throw new FailingResponse(content);
+      if (!key && held.response.destroyed) {
+        throw new AssentError('NOT_ACTIVE', 'the caller disconnected, and a retry would repeat the work: send an ' +
+          'Idempotency-Key header');
+      }
+      return content;
+    }, {connections, key, fingerprint, label});
+  };
+  return (request, response, next) => {
+    if (joined.has(request)) {
+      next();
+    } else if (request.headers[TRANSACTION_HEADER] === undefined) {
+      unscoped(next);
+    } else {
+      joined.add(request);
+      response.once('finish', () => { discardUnreadBody(request); });
+      const held = new HeldResponse(response);
+      unscoped(() => serve(request, held, next)).catch(responseFor).then((content) => { held.send(content); })
+        .catch((error: unknown) => {
+          warn('the response of a joined request could not be sent', error);
+          response.destroy();
+        });
+    }
+  };
+}

@@ -1,0 +1,96 @@
+// Pools of the drivers, which Kysely and Drizzle use too. Their query methods check out through the patched method.
+import {AsyncResource} from 'node:async_hooks';
+import type {EventEmitter} from 'node:events';
+import {promisify} from 'node:util';
+import {CLOSED} from '../../drivers/borrower.js';
+import {unwrap} from '../../drivers/drivers.js';
+import {borrowerOf} from '../../drivers/handle.js';
+import {hasLeftPool} from '../../values/library-internals.js';
+import {callBack, can, ignore, patch, type Callback, type Method} from '../../values/patch.js';
+import {unscoped} from '../../values/scope.js';
+import {SharedPool} from './shared-pool.js';
+
+interface Pooled { release: (closed?: boolean) => unknown }
+
+function route(pool: object, method: string, shared: SharedPool): SharedPool {
+  // The application may have bound or promisified the method before it was patched.
+  (pool as Partial<EventEmitter>).on?.('acquire', (connection: object) => shared.watch(connection));
+  patch(pool, method, (original, args) => {
+    if (args[0] && typeof args[0] !== 'function') return original(...args);  // Selects another pool of a cluster.
+    const callback = args[0] as Callback | undefined;
+    if (!callback) return shared.checkOut(original);
+    const borrowed = shared.borrow();
+    if (borrowed) {
+      callBack(borrowed.then((handle) => [handle, (handle as Pooled).release]), callback, undefined, ignore);
+      return undefined;
+    }
+    const endWait = shared.waiters.add();
+    // Unbound, a waiting checkout would be served in the scope of whoever releases a connection.
+    const served = AsyncResource.bind((error: unknown, connection?: object, ...rest: unknown[]) => {
+      endWait();
+      callback(error, connection && shared.watch(connection), ...rest);
+    });
+    try {
+      return unscoped(() => original(served));
+    } catch (error) {
+      endWait();
+      throw error;
+    }
+  });
+  return shared;
+}
+
+/** Makes a pool's method that takes a connection back accept handles. */
+export function routeRelease(pool: object, method: string, action: 'release' | 'destroy' = 'release'): void {
+  patch(pool, method, (original, args) => {
+    const borrower = borrowerOf(args[0]);
+    if (!borrower) return unscoped(() => original(...args));
+    if (action === 'release') borrower.release();
+    else borrower.abort(CLOSED);
+    return Promise.resolve();
+  });
+}
+
+/** Inside a transaction, a replica's pool lends the primary's connection, so that reads see and lock its data.
+ * False: `replica` is not a pool. */
+export function routeReplica(replica: object, primary: SharedPool): boolean {
+  const {pool = replica} = replica as {pool?: object};  // mysql2/promise wraps the pool of the callback API.
+  const method = 'totalCount' in pool ? 'connect' : 'getConnection';
+  if (!can(pool, method)) return false;
+  if (method === 'getConnection') routeRelease(pool, 'releaseConnection');
+  patch(pool, method, (original, args) => {
+    const borrowed = primary.borrow();
+    if (!borrowed) return original(...args);
+    if (!args[0]) return borrowed;
+    callBack(borrowed.then((handle) => [handle, (handle as Pooled).release]), args[0] as Callback, undefined, ignore);
+    return undefined;
+  });
+  return true;
+}
+
+export function sharePgPool(pool: {connect(): Promise<Pooled>}): SharedPool {
+  return route(pool, 'connect', new SharedPool(async () => {
+    const connection = await pool.connect();
+    return {connection, release: (closed) => connection.release(closed)};
+  }));
+}
+
+// In older releases of mysql2, destroy() of the promise API removes the connection from its pool before the handle
+// intercepts the call. release() would then leave it open forever.
+function releaseToMysqlPool(connection: Pooled): void {
+  const core = unwrap(connection) as {destroy(): void};
+  if (hasLeftPool(core)) core.destroy();
+  else connection.release();
+}
+
+/** `callbacks`: getConnection takes a callback instead of returning a promise. */
+export function shareMysqlPool(pool: {getConnection: Method}, callbacks: boolean): SharedPool {
+  const bound = pool.getConnection.bind(pool);
+  const get = callbacks ? promisify(bound) : bound;
+  routeRelease(pool, 'releaseConnection');
+  const shared: SharedPool = new SharedPool(async () => {
+    const connection = await shared.waitFor(get) as Pooled;
+    return {connection, release: () => { releaseToMysqlPool(connection); }};
+  });
+  return route(pool, 'getConnection', shared);
+}

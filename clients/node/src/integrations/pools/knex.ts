@@ -1,0 +1,41 @@
+// Knex keeps a pool of its own, behind its client's acquireConnection and releaseConnection.
+import {KNEX_TIMEOUT} from '../../drivers/borrower.js';
+import {borrowerOf} from '../../drivers/handle.js';
+import {checkSupported, KNEX_DISPOSED} from '../../values/library-internals.js';
+import {patch, type Method} from '../../values/patch.js';
+import {inLocalCall, unscoped} from '../../values/scope.js';
+import {routeRelease} from './driver-pools.js';
+import {deferHooks, type KnexTransaction} from './knex-hooks.js';
+import {SharedPool} from './shared-pool.js';
+
+export interface KnexClient {
+  acquireConnection(): Promise<{[KNEX_DISPOSED]?: unknown}>;
+  releaseConnection(connection: object): unknown;
+}
+
+export function shareKnex(client: KnexClient): SharedPool {
+  checkSupported('Knex', client);
+  const shared = new SharedPool(async () => {
+    const connection = await client.acquireConnection();
+    return {connection, release: (closed) => {
+      // Knex logs this mark as a warning. It recognizes a closed connection of mysql2 without it.
+      if (closed && !('threadId' in connection)) connection[KNEX_DISPOSED] = 'closed by Assent';
+      return client.releaseConnection(connection);
+    }};
+  });
+  patch(client, 'acquireConnection', (original) => shared.checkOut(original));
+  routeRelease(client, 'releaseConnection');
+  // The cancellation misses a statement that is still waiting for its turn on the shared connection.
+  patch(client, 'cancelQuery', (original, args) => {
+    borrowerOf(args[0])?.abort(KNEX_TIMEOUT);
+    return unscoped(() => original(...args));
+  });
+  patch(client, 'transaction', (original, [container, ...rest]) => {
+    const withHooks = (trx: KnexTransaction): unknown => {
+      deferHooks(trx);
+      return (container as Method)(trx);
+    };
+    return inLocalCall(() => original(shared.isShared() ? withHooks : container, ...rest));
+  });
+  return shared;
+}
