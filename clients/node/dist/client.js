@@ -5,6 +5,7 @@ exports.Client = void 0;
 const client_js_1 = require("./api/client.js");
 const connect_js_1 = require("./api/connect.js");
 const join_js_1 = require("./api/join.js");
+const checkouts_js_1 = require("./branch/guards/checkouts.js");
 const middleware_js_1 = require("./integrations/http/middleware.js");
 const sources_js_1 = require("./integrations/pools/sources.js");
 const members_js_1 = require("./integrations/scopes/members.js");
@@ -15,7 +16,7 @@ const options_js_1 = require("./values/options.js");
 class Client extends client_js_1.CoreClient {
     #links;
     constructor(options = {}) {
-        const links = (0, connect_js_1.connect)(options, sources_js_1.poolOf);
+        const links = (0, connect_js_1.connect)(options, { poolOf: sources_js_1.poolOf, makeGuard: checkouts_js_1.guardCheckouts });
         super(links);
         this.#links = links;
     }

@@ -2,6 +2,7 @@
 import {CoreClient} from './api/client.js';
 import {connect, type ClientOptions} from './api/connect.js';
 import {join} from './api/join.js';
+import {guardCheckouts} from './branch/guards/checkouts.js';
 import type {Links} from './branch/links.js';
 import type {EnlistOptions} from './branch/pool.js';
 import {middleware, type Middleware, type MiddlewareOptions} from './integrations/http/middleware.js';
@@ -20,7 +21,7 @@ export class Client extends CoreClient {
   readonly #links: Links;
 
   constructor(options: ClientOptions = {}) {
-    const links = connect(options, poolOf);
+    const links = connect(options, {poolOf, makeGuard: guardCheckouts});
     super(links);
     this.#links = links;
   }

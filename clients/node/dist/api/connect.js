@@ -27,7 +27,7 @@ const CLIENT_OPTIONS = {
     heldSessionsMax: 'number', holdForMs: 'any',
 };
 /** @internal */
-function connect(options, poolOf) {
+function connect(options, enlisting) {
     (0, options_js_1.checkOptions)('Client', options, CLIENT_OPTIONS);
     const { coordinators: nodes, agents, tls, dates = 'local', testMode = false } = options;
     if (!['local', 'utc', 'text'].includes(dates)) {
@@ -64,7 +64,7 @@ function connect(options, poolOf) {
         activity: new activity_js_1.Activity(),
         holding: { max: heldMax, ms: ms('holdForMs', 2000), branches: new Set(), running: new Set() },
         attached: new Set(),
-        poolOf,
+        ...enlisting,
         dates,
         onePhase: options.onePhase,
         localFirst: options.localFirst ?? false,

@@ -6,6 +6,7 @@ import type { NewerCalls } from '../transport/newer-calls.js';
 import type { Reports } from '../transport/reports.js';
 import type { Activity } from '../values/activity.js';
 import type { DateForm } from '../values/dates.js';
+import type { MakeGuard } from './guards/guard.js';
 import type { PoolOf } from './pool.js';
 /** The sessions that joins keep until the decision. */
 export interface Holding {
@@ -15,7 +16,12 @@ export interface Holding {
     /** One for each join. It resolves when the leader was told that its branches are finished or released. */
     readonly running: Set<Promise<void>>;
 }
-export interface Links {
+/** The support for attached and enlisted sources, which the members of a scope do not use. */
+export interface Enlisting {
+    readonly poolOf: PoolOf;
+    readonly makeGuard: MakeGuard;
+}
+export interface Links extends Enlisting {
     readonly coordinators: Coordinators;
     readonly newer: NewerCalls;
     readonly agents: Agents;
@@ -31,7 +37,6 @@ export interface Links {
     readonly holding: Holding;
     /** The resources of `client.attach`. */
     readonly attached: Set<string>;
-    readonly poolOf: PoolOf;
     readonly dates: DateForm;
     readonly onePhase: boolean | undefined;
     readonly localFirst: boolean;

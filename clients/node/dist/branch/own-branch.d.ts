@@ -5,10 +5,10 @@ import type { OutcomeWord } from '../values/outcome.js';
 import type { Signal } from '../values/signal.js';
 import { type Registered } from './branch-sql.js';
 import { type Held } from './connections.js';
-import type { SharedState } from './shared-state.js';
-import { Guard } from './guards/guard.js';
+import type { Guard, MakeGuard } from './guards/guard.js';
 import { type Modes } from './guards/sql.js';
 import { OwnVote } from './own-vote.js';
+import type { SharedState } from './shared-state.js';
 type Stage = 'registered' | 'working' | 'prepared' | 'unclear' | 'over';
 /** Called before the first statement. Undefined: the transaction on this connection stays local. */
 export type Register = (branch: OwnBranch) => Promise<Registered | undefined> | undefined;
@@ -29,7 +29,7 @@ export declare class OwnBranch {
     vote: OwnVote | undefined;
     branch: Registered;
     readonly guard: Guard;
-    constructor(state: SharedState, resource: string, branch: Registered | Register, held: Held, modes?: Modes);
+    constructor(state: SharedState, resource: string, branch: Registered | Register, held: Held, makeGuard: MakeGuard, modes?: Modes);
     get finisher(): Finisher;
     get postgres(): boolean;
     /** No coordinator knows it. */

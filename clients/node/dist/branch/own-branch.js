@@ -12,7 +12,6 @@ const timers_js_1 = require("../values/timers.js");
 const warnings_js_1 = require("../values/warnings.js");
 const branch_sql_js_1 = require("./branch-sql.js");
 const connections_js_1 = require("./connections.js");
-const guard_js_1 = require("./guards/guard.js");
 const sql_js_1 = require("./guards/sql.js");
 const local_sql_js_1 = require("./local-sql.js");
 const own_vote_js_1 = require("./own-vote.js");
@@ -47,7 +46,7 @@ class OwnBranch {
     #lastStep = Promise.resolve();
     #onSignal = () => { if (!this.state.ended)
         void this.#stopWork(); };
-    constructor(state, resource, branch, held, modes = {}) {
+    constructor(state, resource, branch, held, makeGuard, modes = {}) {
         this.state = state;
         this.resource = resource;
         this.held = held;
@@ -56,7 +55,7 @@ class OwnBranch {
             this.#register = branch;
         this.setModes(modes);
         this.#adopt(typeof branch === 'function' ? (0, local_sql_js_1.localTransaction)(resource, held.driver.family) : branch);
-        this.guard = new guard_js_1.Guard(resource, state, this);
+        this.guard = makeGuard(resource, state, this);
         state.signal.addEventListener('abort', this.#onSignal);
     }
     get finisher() { return this.branch.finisher ?? 'APP'; }

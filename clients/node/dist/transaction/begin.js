@@ -87,7 +87,7 @@ async function begin(links, options) {
     state.adopt(obtained);
     const own = new own_branches_js_1.OwnBranches();
     const transaction = new transaction_js_1.Transaction(state, links, own);
-    const registered = [...held].map(([resource, one], index) => new own_branch_js_1.OwnBranch(state, resource, reply.branches[index] ?? { gid: '', kind: '' }, one, one.pool?.attachments.get(links)?.options));
+    const registered = [...held].map(([resource, one], index) => new own_branch_js_1.OwnBranch(state, resource, reply.branches[index] ?? { gid: '', kind: '' }, one, links.makeGuard, one.pool?.attachments.get(links)?.options));
     if (committed) {
         for (const one of held.values())
             one.release();

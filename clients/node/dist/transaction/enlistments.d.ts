@@ -1,5 +1,5 @@
 import { Held, type Connectable } from '../branch/connections.js';
-import type { Guard } from '../branch/guards/guard.js';
+import { Guard } from '../branch/guards/guard.js';
 import type { Modes } from '../branch/guards/sql.js';
 import type { Links } from '../branch/links.js';
 import { OwnBranch } from '../branch/own-branch.js';

@@ -3,6 +3,7 @@ Object.defineProperty(exports, "__esModule", { value: true });
 exports.Enlistments = void 0;
 exports.checkEnlistOptions = checkEnlistOptions;
 const connections_js_1 = require("../branch/connections.js");
+const guard_js_1 = require("../branch/guards/guard.js");
 const local_sql_js_1 = require("../branch/local-sql.js");
 const own_branch_js_1 = require("../branch/own-branch.js");
 const borrower_js_1 = require("../drivers/borrower.js");
@@ -22,6 +23,7 @@ function checkEnlistOptions(call, options) {
 const secondBranch = (resource) => (0, errors_js_1.invalid)(`${resource} already has a branch: two branches in one ` +
     "database don't see each other's changes, and may wait for each other; use one pool, one connection or tx.execute " +
     'for all its statements');
+const guardMember = (resource, state, session) => new guard_js_1.Guard(resource, state, session);
 const warned = new WeakSet();
 class Enlistments {
     state;
@@ -90,7 +92,7 @@ class Enlistments {
     }
     /** Adds the connection of a scope's member. Only its handle leads to it, never the asynchronous context. */
     addMember(resource, held, modes) {
-        const branch = new own_branch_js_1.OwnBranch(this.state, resource, this.#registerLate, held);
+        const branch = new own_branch_js_1.OwnBranch(this.state, resource, this.#registerLate, held, guardMember);
         branch.native = true;
         branch.setModes(modes);
         if (this.has(resource) || this.usesAgent(resource))
@@ -105,7 +107,7 @@ class Enlistments {
     async offer(resource, source) {
         const pool = this.links.poolOf(source);
         const held = await this.#take(resource, source, pool);
-        const branch = new own_branch_js_1.OwnBranch(this.state, resource, this.#registerLate, held, pool?.attachments.get(this.links)?.options);
+        const branch = new own_branch_js_1.OwnBranch(this.state, resource, this.#registerLate, held, this.links.makeGuard, pool?.attachments.get(this.links)?.options);
         this.own.add(branch);
         await branch.open();
         this.add(branch);
@@ -193,7 +195,7 @@ class Enlistments {
             const registered = this.promotion ? this.#registerLate :
                 await this.registration.register(resource, held, options.role);
             state.checkTakesWork();
-            branch = new own_branch_js_1.OwnBranch(state, resource, registered, held, options);
+            branch = new own_branch_js_1.OwnBranch(state, resource, registered, held, this.links.makeGuard, options);
         }
         catch (error) {
             held.release();

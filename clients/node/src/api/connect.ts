@@ -1,6 +1,5 @@
 // Creates a client's shared state from its options.
-import {Kinds, type Links} from '../branch/links.js';
-import type {PoolOf} from '../branch/pool.js';
+import {Kinds, type Enlisting, type Links} from '../branch/links.js';
 import {ReportFinished} from '../generated/messages.js';
 import {discard} from '../transaction/begin-calls.js';
 import {coordinatorAddresses, defaultAgent, type AgentAddresses} from '../transport/addresses.js';
@@ -60,7 +59,7 @@ const CLIENT_OPTIONS: OptionTypes<ClientOptions> = {
 };
 
 /** @internal */
-export function connect(options: ClientOptions, poolOf: PoolOf): Links {
+export function connect(options: ClientOptions, enlisting: Enlisting): Links {
   checkOptions('Client', options, CLIENT_OPTIONS);
   const {coordinators: nodes, agents, tls, dates = 'local', testMode = false} = options;
   if (!['local', 'utc', 'text'].includes(dates)) {
@@ -98,7 +97,7 @@ export function connect(options: ClientOptions, poolOf: PoolOf): Links {
     activity: new Activity(),
     holding: {max: heldMax, ms: ms('holdForMs', 2000), branches: new Set(), running: new Set()},
     attached: new Set(),
-    poolOf,
+    ...enlisting,
     dates,
     onePhase: options.onePhase,
     localFirst: options.localFirst ?? false,

@@ -11,6 +11,7 @@ import type {Activity} from '../values/activity.js';
 import type {DateForm} from '../values/dates.js';
 import {AssentError} from '../values/errors.js';
 import {Deadline} from '../values/time.js';
+import type {MakeGuard} from './guards/guard.js';
 import type {PoolOf} from './pool.js';
 
 /** The sessions that joins keep until the decision. */
@@ -22,7 +23,13 @@ export interface Holding {
   readonly running: Set<Promise<void>>;
 }
 
-export interface Links {
+/** The support for attached and enlisted sources, which the members of a scope do not use. */
+export interface Enlisting {
+  readonly poolOf: PoolOf;
+  readonly makeGuard: MakeGuard;
+}
+
+export interface Links extends Enlisting {
   readonly coordinators: Coordinators;
   readonly newer: NewerCalls;
   readonly agents: Agents;
@@ -36,7 +43,6 @@ export interface Links {
   readonly holding: Holding;
   /** The resources of `client.attach`. */
   readonly attached: Set<string>;
-  readonly poolOf: PoolOf;
   readonly dates: DateForm;
   readonly onePhase: boolean | undefined;
   readonly localFirst: boolean;

@@ -15,11 +15,11 @@ import {clearTimeout, performance, setTimeout} from '../values/timers.js';
 import {warn} from '../values/warnings.js';
 import {BranchSql, type Registered} from './branch-sql.js';
 import {alreadyInTransaction, type Held} from './connections.js';
-import type {SharedState} from './shared-state.js';
-import {Guard} from './guards/guard.js';
+import type {Guard, MakeGuard} from './guards/guard.js';
 import {isolationIn, type Modes} from './guards/sql.js';
 import {asCompound, fillIn, isInterruption, localTransaction} from './local-sql.js';
 import {OwnVote} from './own-vote.js';
+import type {SharedState} from './shared-state.js';
 
 type Stage =
   | 'registered'  // Nothing was sent on the connection.
@@ -61,11 +61,11 @@ export class OwnBranch {
   readonly #onSignal = (): void => { if (!this.state.ended) void this.#stopWork(); };
 
   constructor(readonly state: SharedState, readonly resource: string, branch: Registered | Register,
-    readonly held: Held, public modes: Modes = {}) {
+    readonly held: Held, makeGuard: MakeGuard, public modes: Modes = {}) {
     if (typeof branch === 'function') this.#register = branch;
     this.setModes(modes);
     this.#adopt(typeof branch === 'function' ? localTransaction(resource, held.driver.family) : branch);
-    this.guard = new Guard(resource, state, this);
+    this.guard = makeGuard(resource, state, this);
     state.signal.addEventListener('abort', this.#onSignal);
   }
 

@@ -88,7 +88,7 @@ export async function begin<Own extends Connections>(links: Links, options: Begi
   const own = new OwnBranches();
   const transaction = new Transaction<Own>(state, links, own);
   const registered = [...held].map(([resource, one], index) =>
-    new OwnBranch(state, resource, reply.branches[index] ?? {gid: '', kind: ''}, one,
+    new OwnBranch(state, resource, reply.branches[index] ?? {gid: '', kind: ''}, one, links.makeGuard,
       one.pool?.attachments.get(links)?.options));
   if (committed) {
     for (const one of held.values()) one.release();

@@ -1,7 +1,7 @@
 // The connections and pools of one transaction. They are remembered after its end, so that late work is refused.
 import type {Registered} from '../branch/branch-sql.js';
 import {Held, isFramework, needsScope, type Connectable} from '../branch/connections.js';
-import type {Guard} from '../branch/guards/guard.js';
+import {Guard, type MakeGuard} from '../branch/guards/guard.js';
 import type {Modes} from '../branch/guards/sql.js';
 import type {Links} from '../branch/links.js';
 import {checkResourceName} from '../branch/local-sql.js';
@@ -32,6 +32,8 @@ export function checkEnlistOptions(call: string, options: EnlistOptions): void {
 const secondBranch = (resource: string): Error => invalid(`${resource} already has a branch: two branches in one ` +
   "database don't see each other's changes, and may wait for each other; use one pool, one connection or tx.execute " +
   'for all its statements');
+
+const guardMember: MakeGuard = (resource, state, session) => new Guard(resource, state, session);
 
 const warned = new WeakSet<Links>();
 
@@ -91,7 +93,7 @@ export class Enlistments {
 
   /** Adds the connection of a scope's member. Only its handle leads to it, never the asynchronous context. */
   addMember(resource: string, held: Held, modes: Modes): OwnBranch {
-    const branch = new OwnBranch(this.state, resource, this.#registerLate, held);
+    const branch = new OwnBranch(this.state, resource, this.#registerLate, held, guardMember);
     branch.native = true;
     branch.setModes(modes);
     if (this.has(resource) || this.usesAgent(resource)) this.state.doom('CLIENT_ROLLBACK', secondBranch(resource));
@@ -106,8 +108,8 @@ export class Enlistments {
   async offer(resource: string, source: Connectable): Promise<void> {
     const pool = this.links.poolOf(source);
     const held = await this.#take(resource, source, pool);
-    const branch =
-      new OwnBranch(this.state, resource, this.#registerLate, held, pool?.attachments.get(this.links)?.options);
+    const branch = new OwnBranch(this.state, resource, this.#registerLate, held, this.links.makeGuard,
+      pool?.attachments.get(this.links)?.options);
     this.own.add(branch);
     await branch.open();
     this.add(branch);
@@ -195,7 +197,7 @@ export class Enlistments {
       const registered = this.promotion ? this.#registerLate :
         await this.registration.register(resource, held, options.role);
       state.checkTakesWork();
-      branch = new OwnBranch(state, resource, registered, held, options);
+      branch = new OwnBranch(state, resource, registered, held, this.links.makeGuard, options);
     } catch (error) {
       held.release();
       throw error instanceof Interrupted ? error.reason : error;

@@ -1,6 +1,8 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
-exports.Checkouts = void 0;
+exports.guardCheckouts = void 0;
+const guard_js_1 = require("./guard.js");
+const prisma_js_1 = require("./prisma.js");
 const screen_js_1 = require("./screen.js");
 const COMMAND = String.raw `(?:^|;)\s*(?:(USE)\b|(RE)?SET\s+(?:(?:SESSION|LOCAL)\s+|@@(?:SESSION\.)?)?([@\w.]+))`;
 const SETTING = new RegExp(String.raw `(?:${COMMAND}|\bset_config\s*\(\s*(?:'([^']*)')?)[^;]*`, 'gi');
@@ -26,6 +28,7 @@ const withValues = ({ sql, values }) => sql.replace(/\$(\d+)/g, (placeholder, nu
 const REMEDY = 'the checkouts of a transaction share one session; run these tasks one after another';
 class Checkouts {
     main;
+    #prisma = new prisma_js_1.PrismaCheckouts();
     #current = new Map();
     /** What each unfinished borrower has set. */
     #expected = new Map();
@@ -39,7 +42,12 @@ class Checkouts {
     }
     /** It was released, or its local transaction has ended. */
     finish(borrower) { this.#expected.delete(borrower); }
-    /** Called before each statement. Returns the reason for refusing it, if any. */
+    submit(borrower, operation, kind) {
+        // Only a checkout is found through the asynchronous context.
+        if (!operation.fromPrisma || borrower === this.main)
+            return operation;
+        return this.#prisma.admit(borrower, operation, kind) ?? prisma_js_1.PRISMA_REFUSED;
+    }
     admit(borrower, operation, kind, inLocal) {
         const { sql } = operation;
         if (kind === 'commit' || kind === 'rollback')
@@ -115,4 +123,5 @@ class Checkouts {
         return undefined;
     }
 }
-exports.Checkouts = Checkouts;
+const guardCheckouts = (resource, state, session) => new guard_js_1.Guard(resource, state, session, (main) => new Checkouts(main));
+exports.guardCheckouts = guardCheckouts;

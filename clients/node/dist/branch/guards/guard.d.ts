@@ -1,8 +1,18 @@
-import type { Borrower } from '../../drivers/borrower.js';
+import type { Borrower, Operation, StatementKind } from '../../drivers/borrower.js';
 import { AssentError } from '../../values/errors.js';
 import type { LocalCall } from '../../values/scope.js';
 import type { SharedState } from '../shared-state.js';
 import { type BranchSession } from './local-transactions.js';
+/** Additional rules for a session that several checkouts of a pool share. */
+export interface CheckoutRules {
+    /** Called when a statement is submitted. Returns the operation to queue, or the reason for refusing it. */
+    submit(borrower: Borrower, operation: Operation, kind: StatementKind): Operation | string;
+    /** Called before a statement runs. Returns the reason for refusing it, if any. */
+    admit(borrower: Borrower, operation: Operation, kind: StatementKind, inLocal: boolean): string | undefined;
+    /** Called when a checkout is released. */
+    finish(borrower: Borrower): void;
+}
+export type MakeGuard = (resource: string, state: SharedState, session: BranchSession) => Guard;
 export declare class Guard {
     #private;
     readonly resource: string;
@@ -18,7 +28,7 @@ export declare class Guard {
     lost: AssentError | undefined;
     /** The application has submitted a statement. */
     used: boolean;
-    constructor(resource: string, state: SharedState, session: BranchSession);
+    constructor(resource: string, state: SharedState, session: BranchSession, makeRules?: (main: Borrower) => CheckoutRules);
     borrow(localCalls: readonly LocalCall[]): Borrower;
     /** The session may have settings or locks that the application meant to remove: it has discarded the connection, a
      * statement was refused, or the transaction failed before a borrower had finished. */

@@ -6,9 +6,7 @@ const errors_js_1 = require("../../values/errors.js");
 const patch_js_1 = require("../../values/patch.js");
 const time_js_1 = require("../../values/time.js");
 const timers_js_1 = require("../../values/timers.js");
-const checkouts_js_1 = require("./checkouts.js");
 const local_transactions_js_1 = require("./local-transactions.js");
-const prisma_js_1 = require("./prisma.js");
 const screen_js_1 = require("./screen.js");
 const sql_js_1 = require("./sql.js");
 // A local transaction that is idle may be waiting for the very statement that waits for it. After these times a
@@ -34,8 +32,7 @@ class Guard {
     used = false;
     #locals;
     /** Unset in a scope, whose connections are not shared. */
-    #sharing;
-    #prisma;
+    #rules;
     #queue = [];
     #running;
     /** Fails the statement that the driver is running. */
@@ -46,11 +43,12 @@ class Guard {
     #dirty = false;
     /** The unreleased borrowers that may have changed the session. */
     #checkouts = new Set();
-    constructor(resource, state, session) {
+    constructor(resource, state, session, makeRules) {
         this.resource = resource;
         this.state = state;
         this.session = session;
         this.#locals = new local_transactions_js_1.LocalTransactions(session);
+        this.#rules = makeRules?.(this.main);
     }
     borrow(localCalls) {
         let released = false;
@@ -58,10 +56,9 @@ class Guard {
             localCalls, readOnly: false,
             submit: (operation) => {
                 const kind = operation.kind ?? (0, sql_js_1.classify)(operation.sql, (0, sql_js_1.defaultSyntax)(this.session.postgres));
-                // Only a checkout is found through the asynchronous context.
-                const admitted = operation.fromPrisma && borrower !== this.main ?
-                    (this.#prisma ??= new prisma_js_1.PrismaCheckouts()).admit(borrower, operation, kind) : operation;
-                this.#queue.push({ operation: admitted ?? operation, borrower, kind, misrouted: !admitted });
+                const admitted = this.#rules?.submit(borrower, operation, kind) ?? operation;
+                this.#queue.push(typeof admitted === 'string' ? { operation, borrower, kind, refusal: admitted } :
+                    { operation: admitted, borrower, kind });
                 this.used = true;
                 if (kind !== 'read' && !released && borrower !== this.main)
                     this.#checkouts.add(borrower);
@@ -72,7 +69,7 @@ class Guard {
                 this.#checkouts.delete(borrower);
                 if (discard)
                     this.#dirty = true;
-                this.#sharing?.finish(borrower);
+                this.#rules?.finish(borrower);
                 if (!this.#locals.has(borrower))
                     return;
                 const ending = [this.#running?.call, ...this.#queue].some((call) => call?.borrower === borrower);
@@ -214,17 +211,15 @@ class Guard {
         // Only then is it known whether the transaction is serializable.
         if (this.session.native && !this.session.begun)
             await this.begin();
-        if (call.misrouted)
-            throw this.#misuse(prisma_js_1.PRISMA_REFUSED);
+        if (call.refusal)
+            throw this.#misuse(call.refusal);
         const screened = (0, screen_js_1.screen)(operation.sql, kind, this.session);
         if (typeof screened === 'string')
             throw this.#misuse(screened);
         if (!this.session.begun || this.#beginning)
             await this.begin();
-        if (!this.session.native)
-            this.#sharing ??= new checkouts_js_1.Checkouts(this.main);
         const refused = (screened && await screened()) ??
-            this.#sharing?.admit(borrower, operation, kind, this.#locals.has(borrower));
+            this.#rules?.admit(borrower, operation, kind, this.#locals.has(borrower));
         if (refused)
             throw this.#misuse(refused);
         if (screened && kind === 'forbidden')

@@ -1,6 +1,8 @@
 // The checkouts of a transaction share one session, but the application may expect one for each. This finds the
 // statements that would act on another checkout's session state.
 import type {Borrower, Operation, StatementKind} from '../../drivers/borrower.js';
+import {Guard, type CheckoutRules, type MakeGuard} from './guard.js';
+import {PRISMA_REFUSED, PrismaCheckouts} from './prisma.js';
 import {excerpt} from './screen.js';
 
 const COMMAND = String.raw`(?:^|;)\s*(?:(USE)\b|(RE)?SET\s+(?:(?:SESSION|LOCAL)\s+|@@(?:SESSION\.)?)?([@\w.]+))`;
@@ -34,7 +36,8 @@ const withValues = ({sql, values}: Operation): string => sql.replace(/\$(\d+)/g,
 
 const REMEDY = 'the checkouts of a transaction share one session; run these tasks one after another';
 
-export class Checkouts {
+class Checkouts implements CheckoutRules {
+  readonly #prisma = new PrismaCheckouts();
   readonly #current = new Map<string, Setting>();
   /** What each unfinished borrower has set. */
   readonly #expected = new Map<Borrower, Map<string, Setting>>();
@@ -49,7 +52,12 @@ export class Checkouts {
   /** It was released, or its local transaction has ended. */
   finish(borrower: Borrower): void { this.#expected.delete(borrower); }
 
-  /** Called before each statement. Returns the reason for refusing it, if any. */
+  submit(borrower: Borrower, operation: Operation, kind: StatementKind): Operation | string {
+    // Only a checkout is found through the asynchronous context.
+    if (!operation.fromPrisma || borrower === this.main) return operation;
+    return this.#prisma.admit(borrower, operation, kind) ?? PRISMA_REFUSED;
+  }
+
   admit(borrower: Borrower, operation: Operation, kind: StatementKind, inLocal: boolean): string | undefined {
     const {sql} = operation;
     if (kind === 'commit' || kind === 'rollback') this.finish(borrower);
@@ -115,3 +123,6 @@ export class Checkouts {
     return undefined;
   }
 }
+
+export const guardCheckouts: MakeGuard = (resource, state, session) =>
+  new Guard(resource, state, session, (main) => new Checkouts(main));

@@ -7,9 +7,7 @@ import type {LocalCall} from '../../values/scope.js';
 import {finishesWithin} from '../../values/time.js';
 import {clearTimeout, nextTick, setTimeout} from '../../values/timers.js';
 import type {SharedState} from '../shared-state.js';
-import {Checkouts} from './checkouts.js';
 import {LocalTransactions, type BranchSession} from './local-transactions.js';
-import {PRISMA_REFUSED, PrismaCheckouts} from './prisma.js';
 import {excerpt, screen} from './screen.js';
 import {classify, defaultSyntax, modesIn} from './sql.js';
 
@@ -26,10 +24,22 @@ interface Call {
   readonly operation: Operation;
   readonly borrower: Borrower;
   readonly kind: StatementKind;
-  /** It may belong to another request. */
-  readonly misrouted?: boolean;
+  /** The reason for which `CheckoutRules.submit` has refused it. */
+  readonly refusal?: string;
   overdue?: boolean;
 }
+
+/** Additional rules for a session that several checkouts of a pool share. */
+export interface CheckoutRules {
+  /** Called when a statement is submitted. Returns the operation to queue, or the reason for refusing it. */
+  submit(borrower: Borrower, operation: Operation, kind: StatementKind): Operation | string;
+  /** Called before a statement runs. Returns the reason for refusing it, if any. */
+  admit(borrower: Borrower, operation: Operation, kind: StatementKind, inLocal: boolean): string | undefined;
+  /** Called when a checkout is released. */
+  finish(borrower: Borrower): void;
+}
+
+export type MakeGuard = (resource: string, state: SharedState, session: BranchSession) => Guard;
 
 export class Guard {
   /** For `tx.connections`, and for calls that are made directly on the connection. */
@@ -44,8 +54,7 @@ export class Guard {
   used = false;
   readonly #locals: LocalTransactions;
   /** Unset in a scope, whose connections are not shared. */
-  #sharing: Checkouts | undefined;
-  #prisma: PrismaCheckouts | undefined;
+  readonly #rules: CheckoutRules | undefined;
   #queue: Call[] = [];
   #running: {readonly call: Call; readonly finished: Promise<void>} | undefined;
   /** Fails the statement that the driver is running. */
@@ -57,8 +66,10 @@ export class Guard {
   /** The unreleased borrowers that may have changed the session. */
   readonly #checkouts = new Set<Borrower>();
 
-  constructor(readonly resource: string, readonly state: SharedState, readonly session: BranchSession) {
+  constructor(readonly resource: string, readonly state: SharedState, readonly session: BranchSession,
+    makeRules?: (main: Borrower) => CheckoutRules) {
     this.#locals = new LocalTransactions(session);
+    this.#rules = makeRules?.(this.main);
   }
 
   borrow(localCalls: readonly LocalCall[]): Borrower {
@@ -67,10 +78,9 @@ export class Guard {
       localCalls, readOnly: false,
       submit: (operation) => {
         const kind = operation.kind ?? classify(operation.sql, defaultSyntax(this.session.postgres));
-        // Only a checkout is found through the asynchronous context.
-        const admitted = operation.fromPrisma && borrower !== this.main ?
-          (this.#prisma ??= new PrismaCheckouts()).admit(borrower, operation, kind) : operation;
-        this.#queue.push({operation: admitted ?? operation, borrower, kind, misrouted: !admitted});
+        const admitted = this.#rules?.submit(borrower, operation, kind) ?? operation;
+        this.#queue.push(typeof admitted === 'string' ? {operation, borrower, kind, refusal: admitted} :
+          {operation: admitted, borrower, kind});
         this.used = true;
         if (kind !== 'read' && !released && borrower !== this.main) this.#checkouts.add(borrower);
         this.#advance();
@@ -79,7 +89,7 @@ export class Guard {
         released = true;
         this.#checkouts.delete(borrower);
         if (discard) this.#dirty = true;
-        this.#sharing?.finish(borrower);
+        this.#rules?.finish(borrower);
         if (!this.#locals.has(borrower)) return;
         const ending = [this.#running?.call, ...this.#queue].some((call) => call?.borrower === borrower);
         if (!ending) {
@@ -220,13 +230,12 @@ export class Guard {
     await Promise.resolve();  // #advance records the call as running first.
     // Only then is it known whether the transaction is serializable.
     if (this.session.native && !this.session.begun) await this.begin();
-    if (call.misrouted) throw this.#misuse(PRISMA_REFUSED);
+    if (call.refusal) throw this.#misuse(call.refusal);
     const screened = screen(operation.sql, kind, this.session);
     if (typeof screened === 'string') throw this.#misuse(screened);
     if (!this.session.begun || this.#beginning) await this.begin();
-    if (!this.session.native) this.#sharing ??= new Checkouts(this.main);
     const refused = (screened && await screened()) ??
-      this.#sharing?.admit(borrower, operation, kind, this.#locals.has(borrower));
+      this.#rules?.admit(borrower, operation, kind, this.#locals.has(borrower));
     if (refused) throw this.#misuse(refused);
     if (screened && kind === 'forbidden') kind = 'write';
     if (kind === 'write' || kind === 'select' || kind === 'savepoint') this.#locals.noteWork(borrower);
