@@ -2,9 +2,9 @@
 import {CoreClient} from './api/client.js';
 import {connect, type ClientOptions} from './api/connect.js';
 import {join} from './api/join.js';
-import {guardCheckouts} from './branch/guards/checkouts.js';
 import type {Links} from './branch/links.js';
 import type {EnlistOptions} from './branch/pool.js';
+import {guardCheckouts} from './compat/checkouts.js';
 import {middleware, type Middleware, type MiddlewareOptions} from './integrations/http/middleware.js';
 import {isPoolCluster, manage, poolOf} from './integrations/pools/sources.js';
 import {Members} from './integrations/scopes/members.js';

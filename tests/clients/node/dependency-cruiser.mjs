@@ -1,5 +1,6 @@
 // The layers of clients/node/src. Each may import only those after it; `wire` is the runtime of the generated code.
-const LAYERS = ['integrations', 'api', 'transaction', 'branch', 'drivers', 'transport', 'values', 'generated', 'wire'];
+const LAYERS =
+  ['compat', 'integrations', 'api', 'transaction', 'branch', 'drivers', 'transport', 'values', 'generated', 'wire'];
 const SOURCES = '^clients/node/src/';
 const TOP_LEVEL = `${SOURCES}(index|client)\\.`;
 

@@ -1,9 +1,9 @@
 // The checkouts of a transaction share one session, but the application may expect one for each. This finds the
 // statements that would act on another checkout's session state.
-import type {Borrower, Operation, StatementKind} from '../../drivers/borrower.js';
-import {Guard, type CheckoutRules, type MakeGuard} from './guard.js';
+import {Guard, type CheckoutRules, type MakeGuard} from '../branch/guards/guard.js';
+import {excerpt} from '../branch/guards/screen.js';
+import type {Borrower, Operation, StatementKind} from '../drivers/borrower.js';
 import {PRISMA_REFUSED, PrismaCheckouts} from './prisma.js';
-import {excerpt} from './screen.js';
 
 const COMMAND = String.raw`(?:^|;)\s*(?:(USE)\b|(RE)?SET\s+(?:(?:SESSION|LOCAL)\s+|@@(?:SESSION\.)?)?([@\w.]+))`;
 const SETTING = new RegExp(String.raw`(?:${COMMAND}|\bset_config\s*\(\s*(?:'([^']*)')?)[^;]*`, 'gi');

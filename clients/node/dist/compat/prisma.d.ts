@@ -1,4 +1,4 @@
-import type { Borrower, Operation, StatementKind } from '../../drivers/borrower.js';
+import type { Borrower, Operation, StatementKind } from '../drivers/borrower.js';
 export declare const PRISMA_REFUSED: string;
 export declare class PrismaCheckouts {
     #private;

@@ -1,8 +1,8 @@
 // Prisma collects the calls of `findUnique` and of `$transaction([...])` for one tick, and sends them in the context of
 // the first caller. On an attached pool they would run in another request's transaction, or in none. Their SQL is that
 // of any other call, so only the statements of interactive transactions are admitted.
-import type {Borrower, Operation, StatementKind} from '../../drivers/borrower.js';
-import {nextTick, queueMicrotask} from '../../values/timers.js';
+import type {Borrower, Operation, StatementKind} from '../drivers/borrower.js';
+import {nextTick, queueMicrotask} from '../values/timers.js';
 
 export const PRISMA_REFUSED = "Prisma can run a call in another request's context, so an attached or enlisted " +
   'pool accepts only the calls of $transaction(async (tx) => ...): use that, or client.scope({resource: prisma}, ' +

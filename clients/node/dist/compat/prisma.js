@@ -1,7 +1,7 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
 exports.PrismaCheckouts = exports.PRISMA_REFUSED = void 0;
-const timers_js_1 = require("../../values/timers.js");
+const timers_js_1 = require("../values/timers.js");
 exports.PRISMA_REFUSED = "Prisma can run a call in another request's context, so an attached or enlisted " +
     'pool accepts only the calls of $transaction(async (tx) => ...): use that, or client.scope({resource: prisma}, ' +
     'work) and client.manage(pool). If this query is not from Prisma, pass its values only as the second argument';

@@ -1,9 +1,11 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
 exports.guardCheckouts = void 0;
-const guard_js_1 = require("./guard.js");
+// The checkouts of a transaction share one session, but the application may expect one for each. This finds the
+// statements that would act on another checkout's session state.
+const guard_js_1 = require("../branch/guards/guard.js");
+const screen_js_1 = require("../branch/guards/screen.js");
 const prisma_js_1 = require("./prisma.js");
-const screen_js_1 = require("./screen.js");
 const COMMAND = String.raw `(?:^|;)\s*(?:(USE)\b|(RE)?SET\s+(?:(?:SESSION|LOCAL)\s+|@@(?:SESSION\.)?)?([@\w.]+))`;
 const SETTING = new RegExp(String.raw `(?:${COMMAND}|\bset_config\s*\(\s*(?:'([^']*)')?)[^;]*`, 'gi');
 const MAY_SET = /^\s*((USE|SET|RESET)\b|SELECT\s+(pg_catalog\.)?set_config\b)/i;

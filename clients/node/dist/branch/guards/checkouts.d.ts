@@ -1,2 +1,0 @@
-import { type MakeGuard } from './guard.js';
-export declare const guardCheckouts: MakeGuard;

@@ -1,0 +1,2 @@
+import { type MakeGuard } from '../branch/guards/guard.js';
+export declare const guardCheckouts: MakeGuard;
