@@ -6,8 +6,9 @@ const client_js_1 = require("./api/client.js");
 const connect_js_1 = require("./api/connect.js");
 const join_js_1 = require("./api/join.js");
 const checkouts_js_1 = require("./compat/checkouts.js");
+const sources_js_1 = require("./compat/sources.js");
 const middleware_js_1 = require("./integrations/http/middleware.js");
-const sources_js_1 = require("./integrations/pools/sources.js");
+const sources_js_2 = require("./integrations/pools/sources.js");
 const members_js_1 = require("./integrations/scopes/members.js");
 const scope_js_1 = require("./integrations/scopes/scope.js");
 const enlistments_js_1 = require("./transaction/enlistments.js");
@@ -16,7 +17,7 @@ const options_js_1 = require("./values/options.js");
 class Client extends client_js_1.CoreClient {
     #links;
     constructor(options = {}) {
-        const links = (0, connect_js_1.connect)(options, { poolOf: sources_js_1.poolOf, makeGuard: checkouts_js_1.guardCheckouts });
+        const links = (0, connect_js_1.connect)(options, { poolOf: sources_js_1.patchedPoolOf, makeGuard: checkouts_js_1.guardCheckouts });
         super(links);
         this.#links = links;
     }
@@ -44,18 +45,22 @@ class Client extends client_js_1.CoreClient {
     /** Prepares a pool of pg, mysql2 or mariadb for `scope`, if a framework hides it: Prisma, Kysely and MikroORM do.
      * Outside a scope the pool works as before. Returns `pool`. */
     manage(pool) {
-        if (this.#links.testMode || (0, sources_js_1.manage)(pool))
+        if (this.#links.testMode)
             return pool;
-        throw (0, errors_js_1.invalid)('manage: pass a pool of pg, mysql2 or mariadb');
+        const shared = (0, sources_js_2.manage)(pool);
+        if (!shared)
+            throw (0, errors_js_1.invalid)('manage: pass a pool of pg, mysql2 or mariadb');
+        (0, sources_js_1.patchSource)(pool, shared); // It may be a Drizzle instance whose pool is attached.
+        return pool;
     }
     /** Makes a pool of pg or mysql2, or an instance of Knex, Drizzle, TypeORM or Sequelize, take part in every
      * transaction and join of this client that uses it. For Kysely, pass the dialect's pool. Returns `source`. */
     attach(resource, source, options = {}) {
         (0, enlistments_js_1.checkEnlistOptions)('attach', options);
-        if ((0, sources_js_1.isPoolCluster)(source)) {
+        if ((0, sources_js_2.isPoolCluster)(source)) {
             throw (0, errors_js_1.invalid)('attach: a pool cluster spans several databases; attach and use one result of cluster.of(name)');
         }
-        const pool = (0, sources_js_1.poolOf)(source);
+        const pool = (0, sources_js_1.patchedPoolOf)(source);
         if (!pool || typeof resource !== 'string') {
             throw (0, errors_js_1.invalid)('attach: pass a resource name, and a pool of pg or mysql2 or an instance of Knex, Drizzle (on a ' +
                 'pool), TypeORM or Sequelize; a single connection belongs in the option connections');

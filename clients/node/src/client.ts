@@ -5,8 +5,9 @@ import {join} from './api/join.js';
 import type {Links} from './branch/links.js';
 import type {EnlistOptions} from './branch/pool.js';
 import {guardCheckouts} from './compat/checkouts.js';
+import {patchedPoolOf, patchSource} from './compat/sources.js';
 import {middleware, type Middleware, type MiddlewareOptions} from './integrations/http/middleware.js';
-import {isPoolCluster, manage, poolOf} from './integrations/pools/sources.js';
+import {isPoolCluster, manage} from './integrations/pools/sources.js';
 import {Members} from './integrations/scopes/members.js';
 import {checkScope, participantsOf, type ScopeOptions, type Sources, type Transactions}
   from './integrations/scopes/scope.js';
@@ -21,7 +22,7 @@ export class Client extends CoreClient {
   readonly #links: Links;
 
   constructor(options: ClientOptions = {}) {
-    const links = connect(options, {poolOf, makeGuard: guardCheckouts});
+    const links = connect(options, {poolOf: patchedPoolOf, makeGuard: guardCheckouts});
     super(links);
     this.#links = links;
   }
@@ -59,8 +60,11 @@ export class Client extends CoreClient {
   /** Prepares a pool of pg, mysql2 or mariadb for `scope`, if a framework hides it: Prisma, Kysely and MikroORM do.
    * Outside a scope the pool works as before. Returns `pool`. */
   manage<Pool extends object>(pool: Pool): Pool {
-    if (this.#links.testMode || manage(pool)) return pool;
-    throw invalid('manage: pass a pool of pg, mysql2 or mariadb');
+    if (this.#links.testMode) return pool;
+    const shared = manage(pool);
+    if (!shared) throw invalid('manage: pass a pool of pg, mysql2 or mariadb');
+    patchSource(pool, shared);  // It may be a Drizzle instance whose pool is attached.
+    return pool;
   }
 
   /** Makes a pool of pg or mysql2, or an instance of Knex, Drizzle, TypeORM or Sequelize, take part in every
@@ -70,7 +74,7 @@ export class Client extends CoreClient {
     if (isPoolCluster(source)) {
       throw invalid('attach: a pool cluster spans several databases; attach and use one result of cluster.of(name)');
     }
-    const pool = poolOf(source);
+    const pool = patchedPoolOf(source);
     if (!pool || typeof resource !== 'string') {
       throw invalid('attach: pass a resource name, and a pool of pg or mysql2 or an instance of Knex, Drizzle (on a ' +
         'pool), TypeORM or Sequelize; a single connection belongs in the option connections');

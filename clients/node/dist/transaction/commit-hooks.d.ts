@@ -1,8 +1,7 @@
 import type { SharedState } from '../branch/shared-state.js';
 import type { Links } from '../branch/links.js';
 import { type AwaitJoinReply } from '../generated/messages.js';
-import { type OutcomeSource } from '../values/scope.js';
-export declare class CommitHooks implements OutcomeSource {
+export declare class CommitHooks {
     #private;
     readonly state: SharedState;
     readonly links: Links;
@@ -11,8 +10,8 @@ export declare class CommitHooks implements OutcomeSource {
     add(hook: () => unknown): void;
     /** `otherwise` is called if polling does not find a commit. */
     addFirst(hook: () => unknown, otherwise: () => void): void;
-    /** Undefined: the hook that waits for the outcome must run now, because the transaction may be waiting for it. */
-    outcomeUnlessAwaited(awaited: Promise<undefined>): Promise<boolean | undefined>;
+    /** Whether the transaction is known to have committed. */
+    committed(): Promise<boolean>;
     /** Called after an attempt to end the transaction. Without polling, the hooks that have not run never will. */
     close(): void;
     run(): Promise<void>;

@@ -9,8 +9,6 @@ const scope_js_1 = require("../values/scope.js");
 const time_js_1 = require("../values/time.js");
 const warnings_js_1 = require("../values/warnings.js");
 const verdict_js_1 = require("./verdict.js");
-// A transaction that is still open after this time may be waiting for a framework's hook.
-const HOOK_WAIT_MS = 5000;
 class CommitHooks {
     state;
     links;
@@ -29,28 +27,13 @@ class CommitHooks {
         this.#hooks.unshift(hook);
         this.#otherwise = otherwise;
     }
-    #committed() {
+    /** Whether the transaction is known to have committed. */
+    committed() {
         if (!this.#outcome) {
             const { resolve } = this.#outcome = (0, patch_js_1.deferred)();
             this.add(() => { resolve(true); });
         }
         return this.#outcome.promise;
-    }
-    /** Undefined: the hook that waits for the outcome must run now, because the transaction may be waiting for it. */
-    async outcomeUnlessAwaited(awaited) {
-        const { state } = this;
-        const committed = this.#committed();
-        const waitMs = Math.min(HOOK_WAIT_MS, state.deadline.left / 2);
-        const isAwaited = await (0, time_js_1.finishesWithin)(Promise.race([awaited, committed]), waitMs);
-        if (state.ended)
-            return committed;
-        if (isAwaited)
-            return undefined;
-        if (state.doomed)
-            return false;
-        (0, warnings_js_1.warn)(`a callback of Knex's executionPromise runs before the outcome of transaction ${state.gtrid}, which may be ` +
-            'waiting for it: use tx.afterCommit for a commit hook, and await for anything else');
-        return undefined;
     }
     /** Called after an attempt to end the transaction. Without polling, the hooks that have not run never will. */
     close() { if (this.state.ended && !this.#polling)

@@ -7,15 +7,8 @@ export interface LocalCall {
 export interface ScopeOwner {
     readonly suspended: boolean;
 }
-/** Tells integrations whether the transaction is known to have committed. */
-export interface OutcomeSource {
-    outcomeUnlessAwaited(awaited: Promise<undefined>): Promise<boolean | undefined>;
-}
 export interface Scope<Owner extends ScopeOwner = ScopeOwner> {
-    readonly tx: {
-        afterCommit(hook: () => unknown): void;
-        readonly hooks: OutcomeSource;
-    };
+    readonly tx: object;
     readonly enlistments: Owner;
     readonly parent: Scope | undefined;
     /** Outermost first. */

@@ -5,15 +5,12 @@ import {Get, type AwaitJoinReply, type GetReply} from '../generated/messages.js'
 import {heuristicOutcome} from '../values/errors.js';
 import {readReply, type Outcome} from '../values/outcome.js';
 import {deferred, ignore} from '../values/patch.js';
-import {outside, type OutcomeSource} from '../values/scope.js';
-import {Deadline, finishesWithin, rethrowInterrupted} from '../values/time.js';
+import {outside} from '../values/scope.js';
+import {Deadline, rethrowInterrupted} from '../values/time.js';
 import {warn} from '../values/warnings.js';
 import {verdictIn, verdictRequest} from './verdict.js';
 
-// A transaction that is still open after this time may be waiting for a framework's hook.
-const HOOK_WAIT_MS = 5000;
-
-export class CommitHooks implements OutcomeSource {
+export class CommitHooks {
   readonly #hooks: (() => unknown)[] = [];
   #otherwise = ignore;
   #outcome: ReturnType<typeof deferred<boolean>> | undefined;
@@ -31,26 +28,13 @@ export class CommitHooks implements OutcomeSource {
     this.#otherwise = otherwise;
   }
 
-  #committed(): Promise<boolean> {
+  /** Whether the transaction is known to have committed. */
+  committed(): Promise<boolean> {
     if (!this.#outcome) {
       const {resolve} = this.#outcome = deferred<boolean>();
       this.add(() => { resolve(true); });
     }
     return this.#outcome.promise;
-  }
-
-  /** Undefined: the hook that waits for the outcome must run now, because the transaction may be waiting for it. */
-  async outcomeUnlessAwaited(awaited: Promise<undefined>): Promise<boolean | undefined> {
-    const {state} = this;
-    const committed = this.#committed();
-    const waitMs = Math.min(HOOK_WAIT_MS, state.deadline.left / 2);
-    const isAwaited = await finishesWithin(Promise.race([awaited, committed]), waitMs);
-    if (state.ended) return committed;
-    if (isAwaited) return undefined;
-    if (state.doomed) return false;
-    warn(`a callback of Knex's executionPromise runs before the outcome of transaction ${state.gtrid}, which may be ` +
-      'waiting for it: use tx.afterCommit for a commit hook, and await for anything else');
-    return undefined;
   }
 
   /** Called after an attempt to end the transaction. Without polling, the hooks that have not run never will. */

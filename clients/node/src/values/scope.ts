@@ -9,13 +9,8 @@ export interface LocalCall { owner?: object }
 /** The connections of a transaction. Each layer extends this type with the members that it reads. */
 export interface ScopeOwner { readonly suspended: boolean }
 
-/** Tells integrations whether the transaction is known to have committed. */
-export interface OutcomeSource {
-  outcomeUnlessAwaited(awaited: Promise<undefined>): Promise<boolean | undefined>;
-}
-
 export interface Scope<Owner extends ScopeOwner = ScopeOwner> {
-  readonly tx: {afterCommit(hook: () => unknown): void; readonly hooks: OutcomeSource};
+  readonly tx: object;
   readonly enlistments: Owner;
   readonly parent: Scope | undefined;
   /** Outermost first. */

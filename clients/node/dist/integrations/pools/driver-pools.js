@@ -1,7 +1,6 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
 exports.routeRelease = routeRelease;
-exports.routeReplica = routeReplica;
 exports.sharePgPool = sharePgPool;
 exports.shareMysqlPool = shareMysqlPool;
 // Pools of the drivers, which Kysely and Drizzle use too. Their query methods check out through the patched method.
@@ -56,26 +55,6 @@ function routeRelease(pool, method, action = 'release') {
             borrower.abort(borrower_js_1.CLOSED);
         return Promise.resolve();
     });
-}
-/** Inside a transaction, a replica's pool lends the primary's connection, so that reads see and lock its data.
- * False: `replica` is not a pool. */
-function routeReplica(replica, primary) {
-    const { pool = replica } = replica; // mysql2/promise wraps the pool of the callback API.
-    const method = 'totalCount' in pool ? 'connect' : 'getConnection';
-    if (!(0, patch_js_1.can)(pool, method))
-        return false;
-    if (method === 'getConnection')
-        routeRelease(pool, 'releaseConnection');
-    (0, patch_js_1.patch)(pool, method, (original, args) => {
-        const borrowed = primary.borrow();
-        if (!borrowed)
-            return original(...args);
-        if (!args[0])
-            return borrowed;
-        (0, patch_js_1.callBack)(borrowed.then((handle) => [handle, handle.release]), args[0], undefined, patch_js_1.ignore);
-        return undefined;
-    });
-    return true;
 }
 function sharePgPool(pool) {
     return route(pool, 'connect', new shared_pool_js_1.SharedPool(async () => {

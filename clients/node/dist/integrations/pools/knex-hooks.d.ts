@@ -1,8 +1,2 @@
-export interface KnexTransaction {
-    readonly executionPromise: Promise<unknown>;
-    readonly client: {
-        acquireConnection(): Promise<object>;
-    };
-    isCompleted(): boolean;
-}
-export declare function deferHooks(trx: KnexTransaction): void;
+import { type SharedPool } from './shared-pool.js';
+export declare function patchKnex(client: object, shared: SharedPool): void;

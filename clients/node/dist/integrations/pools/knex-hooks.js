@@ -1,16 +1,33 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
-exports.deferHooks = deferHooks;
-// Applications attach commit hooks to Knex's `trx.executionPromise`. On an attached instance it resolves when a
-// savepoint is released, so this makes its callbacks wait for the global outcome. Code that awaits it must continue at
-// once instead, because the transaction may be waiting for that code.
+exports.patchKnex = patchKnex;
 const errors_js_1 = require("../../values/errors.js");
 const patch_js_1 = require("../../values/patch.js");
 const scope_js_1 = require("../../values/scope.js");
+const time_js_1 = require("../../values/time.js");
+const warnings_js_1 = require("../../values/warnings.js");
 const shared_pool_js_1 = require("./shared-pool.js");
+// A transaction that is still open after this time may be waiting for a framework's hook.
+const HOOK_WAIT_MS = 5000;
 /** `await` and `Promise.all` subscribe with anonymous built-in functions. */
 const resumesWaiter = (callback) => typeof callback === 'function' && callback.name === '' &&
     Function.prototype.toString.call(callback).includes('[native code]');
+/** Undefined: the hook that waits for the outcome must run now, because the transaction may be waiting for it. */
+async function outcomeUnlessAwaited(hooks, awaited) {
+    const { state } = hooks;
+    const committed = hooks.committed();
+    const waitMs = Math.min(HOOK_WAIT_MS, state.deadline.left / 2);
+    const isAwaited = await (0, time_js_1.finishesWithin)(Promise.race([awaited, committed]), waitMs);
+    if (state.ended)
+        return committed;
+    if (isAwaited)
+        return undefined;
+    if (state.doomed)
+        return false;
+    (0, warnings_js_1.warn)(`a callback of Knex's executionPromise runs before the outcome of transaction ${state.gtrid}, which may be ` +
+        'waiting for it: use tx.afterCommit for a commit hook, and await for anything else');
+    return undefined;
+}
 /** A promise of a hook's chain. */
 class Link extends Promise {
     hook;
@@ -53,7 +70,7 @@ class Hook {
     async follow(trx, local) {
         const value = await local;
         const tx = (0, shared_pool_js_1.transactionOf)(await trx.client.acquireConnection());
-        const committed = await tx?.hooks.outcomeUnlessAwaited(this.awaited.promise);
+        const committed = tx && await outcomeUnlessAwaited(tx.hooks, this.awaited.promise);
         this.#afterEnd = committed !== undefined;
         if (committed !== false)
             return value;
@@ -73,4 +90,13 @@ function deferHooks(trx) {
             return hook.link(hook.follow(trx, local))[method](...args);
         });
     }
+}
+function patchKnex(client, shared) {
+    (0, patch_js_1.patch)(client, 'transaction', (original, [container, ...rest]) => {
+        const withHooks = (trx) => {
+            deferHooks(trx);
+            return container(trx);
+        };
+        return original(shared.isShared() ? withHooks : container, ...rest);
+    });
 }

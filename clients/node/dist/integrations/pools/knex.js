@@ -8,7 +8,6 @@ const library_internals_js_1 = require("../../values/library-internals.js");
 const patch_js_1 = require("../../values/patch.js");
 const scope_js_1 = require("../../values/scope.js");
 const driver_pools_js_1 = require("./driver-pools.js");
-const knex_hooks_js_1 = require("./knex-hooks.js");
 const shared_pool_js_1 = require("./shared-pool.js");
 function shareKnex(client) {
     (0, library_internals_js_1.checkSupported)('Knex', client);
@@ -28,12 +27,6 @@ function shareKnex(client) {
         (0, handle_js_1.borrowerOf)(args[0])?.abort(borrower_js_1.KNEX_TIMEOUT);
         return (0, scope_js_1.unscoped)(() => original(...args));
     });
-    (0, patch_js_1.patch)(client, 'transaction', (original, [container, ...rest]) => {
-        const withHooks = (trx) => {
-            (0, knex_hooks_js_1.deferHooks)(trx);
-            return container(trx);
-        };
-        return (0, scope_js_1.inLocalCall)(() => original(shared.isShared() ? withHooks : container, ...rest));
-    });
+    (0, patch_js_1.patch)(client, 'transaction', (original, args) => (0, scope_js_1.inLocalCall)(() => original(...args)));
     return shared;
 }

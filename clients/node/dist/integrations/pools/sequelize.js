@@ -8,22 +8,6 @@ const patch_js_1 = require("../../values/patch.js");
 const scope_js_1 = require("../../values/scope.js");
 const driver_pools_js_1 = require("./driver-pools.js");
 const shared_pool_js_1 = require("./shared-pool.js");
-function deferCommitHooks(sequelize) {
-    (0, patch_js_1.patch)(sequelize.getQueryInterface(), 'commitTransaction', async (original, args) => {
-        const local = args[0];
-        const tx = (0, shared_pool_js_1.transactionOf)(local.connection);
-        if (!tx)
-            return original(...args);
-        const hooks = (0, library_internals_js_1.commitHooksOf)(local).splice(0).map((hook) => () => hook.call(local, local));
-        const result = await original(...args);
-        if (local.parent)
-            (0, library_internals_js_1.commitHooksOf)(local.parent).push(...hooks);
-        else
-            for (const hook of hooks)
-                tx.afterCommit(hook);
-        return result;
-    });
-}
 // findOrCreate survives a duplicate key through a temporary function on PostgreSQL, which cannot be prepared, and by
 // catching the error on MariaDB, which would prevent the commit. A savepoint around the INSERT works on both.
 function insertUnderSavepoint(sequelize) {
@@ -59,7 +43,6 @@ function shareSequelize(sequelize) {
         const nested = args[0]?.transaction;
         return nested ? original(...args) : (0, scope_js_1.inLocalCall)(() => original(...args));
     });
-    deferCommitHooks(sequelize);
     insertUnderSavepoint(sequelize);
     return shared;
 }

@@ -1,8 +1,8 @@
 import type { Lease, Pool } from '../../branch/pool.js';
-import { type Scope } from '../../values/scope.js';
+import type { Transaction } from '../../transaction/transaction.js';
 import { Waiters } from './waiters.js';
 /** The transaction in which a pool lent this connection, if any. */
-export declare const transactionOf: (connection: unknown) => Scope["tx"] | undefined;
+export declare const transactionOf: (connection: unknown) => Transaction | undefined;
 export declare class SharedPool implements Pool {
     #private;
     readonly lease: () => Promise<Lease>;

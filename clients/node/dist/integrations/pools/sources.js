@@ -1,6 +1,6 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
-exports.isPoolCluster = void 0;
+exports.isTypeorm = exports.isSequelize = exports.isKnexClient = exports.isPoolCluster = void 0;
 exports.manage = manage;
 exports.poolOf = poolOf;
 // Recognizes pools and framework instances by their methods, so that this package imports none of them.
@@ -8,7 +8,6 @@ const errors_js_1 = require("../../values/errors.js");
 const library_internals_js_1 = require("../../values/library-internals.js");
 const patch_js_1 = require("../../values/patch.js");
 const scope_js_1 = require("../../values/scope.js");
-const warnings_js_1 = require("../../values/warnings.js");
 const driver_pools_js_1 = require("./driver-pools.js");
 const knex_js_1 = require("./knex.js");
 const sequelize_js_1 = require("./sequelize.js");
@@ -22,30 +21,28 @@ function namespaceOf(source) {
 }
 const isPoolCluster = (source) => (0, patch_js_1.can)(source, 'getConnection', 'of') && !namespaceOf(source);
 exports.isPoolCluster = isPoolCluster;
+const isKnexClient = (source) => (0, patch_js_1.can)(source, 'queryCompiler', 'queryBuilder');
+exports.isKnexClient = isKnexClient;
+const isSequelize = (source) => (0, patch_js_1.can)(source, 'getQueryInterface');
+exports.isSequelize = isSequelize;
+const isTypeorm = (source) => Boolean(source.driver) && (0, patch_js_1.can)(source, 'createQueryRunner');
+exports.isTypeorm = isTypeorm;
 function shareDrizzle(db) {
     (0, patch_js_1.patch)(db, 'transaction', (original, args) => (0, scope_js_1.inLocalCall)(() => original(...args)));
-    const shared = poolOf(db.$client);
-    if (!shared || !db.$primary)
-        return shared;
-    const routed = db.$replicas?.map(({ $client = {} }) => $client === db.$client || (0, driver_pools_js_1.routeReplica)($client, shared));
-    if (!routed?.every(Boolean)) {
-        (0, warnings_js_1.warn)('reads on the replicas of withReplicas run outside the transaction: read through db.$primary, or use a ' +
-            'version of Drizzle that has db.$replicas, with a pool for each replica');
-    }
-    return shared;
+    return poolOf(db.$client);
 }
 function share(source) {
-    const { client, driver, pool, $client, transacting } = source;
+    const { client, pool, $client, transacting } = source;
     if ((0, patch_js_1.can)(client, 'queryCompiler'))
         return poolOf(client);
-    if ((0, patch_js_1.can)(source, 'queryCompiler', 'queryBuilder')) {
+    if ((0, exports.isKnexClient)(source)) {
         if (transacting)
             throw (0, errors_js_1.invalid)('this Knex object is already in a transaction: pass the Knex instance');
         return (0, knex_js_1.shareKnex)(source);
     }
-    if ((0, patch_js_1.can)(source, 'getQueryInterface'))
+    if ((0, exports.isSequelize)(source))
         return (0, sequelize_js_1.shareSequelize)(source);
-    if (driver && (0, patch_js_1.can)(source, 'createQueryRunner'))
+    if ((0, exports.isTypeorm)(source))
         return (0, typeorm_js_1.shareTypeorm)(source);
     if ((0, patch_js_1.can)(source, 'selectFrom'))
         throw (0, errors_js_1.invalid)('Kysely does not expose its pool: pass the pool that its dialect uses');
@@ -63,16 +60,15 @@ function share(source) {
         return (0, driver_pools_js_1.shareMysqlPool)(source, (0, library_internals_js_1.takesCallbacks)(source));
     return 'totalCount' in source && (0, patch_js_1.can)(source, 'connect') ? (0, driver_pools_js_1.sharePgPool)(source) : undefined;
 }
-const mariadbPools = new WeakSet();
-/** Lets the members of scopes check out from the source's pool. False if it has none. */
+const mariadbPools = new WeakMap();
+/** Lets the members of scopes check out from the source's pool. Undefined if it has none. */
 function manage(source) {
     if (!(0, patch_js_1.can)(source, 'getConnection', 'activeConnections'))
-        return poolOf(source) !== undefined;
+        return poolOf(source);
     // A pool of the package mariadb, which Prisma uses. Members need only its getConnection.
     if (!mariadbPools.has(source))
-        (0, driver_pools_js_1.shareMysqlPool)(source, false);
-    mariadbPools.add(source);
-    return true;
+        mariadbPools.set(source, (0, driver_pools_js_1.shareMysqlPool)(source, false));
+    return mariadbPools.get(source);
 }
 /** Undefined if `source` is neither a pool nor a framework instance. */
 function poolOf(source) {

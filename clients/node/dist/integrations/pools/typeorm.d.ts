@@ -4,14 +4,6 @@ interface Pooled {
 }
 /** On PostgreSQL it is a pair with the release function. */
 type Obtained = Pooled | [Pooled, Pooled['release']];
-interface QueryRunner {
-    readonly databaseConnection?: object;
-    readonly broadcaster: {
-        broadcast(event: string): Promise<void>;
-    };
-    data: unknown;
-    release(): Promise<void>;
-}
 export interface DataSource {
     readonly options: {
         readonly type: string;
@@ -21,10 +13,6 @@ export interface DataSource {
         obtainMasterConnection(): Promise<Obtained>;
     };
     readonly manager: object;
-    readonly subscribers: readonly {
-        afterTransactionCommit?: unknown;
-    }[];
-    createQueryRunner(): QueryRunner;
 }
 export declare function shareTypeorm(source: DataSource): SharedPool;
 export {};

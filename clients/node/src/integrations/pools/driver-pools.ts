@@ -6,11 +6,11 @@ import {CLOSED} from '../../drivers/borrower.js';
 import {unwrap} from '../../drivers/drivers.js';
 import {borrowerOf} from '../../drivers/handle.js';
 import {hasLeftPool} from '../../values/library-internals.js';
-import {callBack, can, ignore, patch, type Callback, type Method} from '../../values/patch.js';
+import {callBack, ignore, patch, type Callback, type Method} from '../../values/patch.js';
 import {unscoped} from '../../values/scope.js';
 import {SharedPool} from './shared-pool.js';
 
-interface Pooled { release: (closed?: boolean) => unknown }
+export interface Pooled { release: (closed?: boolean) => unknown }
 
 function route(pool: object, method: string, shared: SharedPool): SharedPool {
   // The application may have bound or promisified the method before it was patched.
@@ -49,23 +49,6 @@ export function routeRelease(pool: object, method: string, action: 'release' | '
     else borrower.abort(CLOSED);
     return Promise.resolve();
   });
-}
-
-/** Inside a transaction, a replica's pool lends the primary's connection, so that reads see and lock its data.
- * False: `replica` is not a pool. */
-export function routeReplica(replica: object, primary: SharedPool): boolean {
-  const {pool = replica} = replica as {pool?: object};  // mysql2/promise wraps the pool of the callback API.
-  const method = 'totalCount' in pool ? 'connect' : 'getConnection';
-  if (!can(pool, method)) return false;
-  if (method === 'getConnection') routeRelease(pool, 'releaseConnection');
-  patch(pool, method, (original, args) => {
-    const borrowed = primary.borrow();
-    if (!borrowed) return original(...args);
-    if (!args[0]) return borrowed;
-    callBack(borrowed.then((handle) => [handle, (handle as Pooled).release]), args[0] as Callback, undefined, ignore);
-    return undefined;
-  });
-  return true;
 }
 
 export function sharePgPool(pool: {connect(): Promise<Pooled>}): SharedPool {

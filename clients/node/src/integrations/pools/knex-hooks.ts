@@ -1,12 +1,18 @@
 // Applications attach commit hooks to Knex's `trx.executionPromise`. On an attached instance it resolves when a
 // savepoint is released, so this makes its callbacks wait for the global outcome. Code that awaits it must continue at
 // once instead, because the transaction may be waiting for that code.
+import type {CommitHooks} from '../../transaction/commit-hooks.js';
 import {AssentError} from '../../values/errors.js';
-import {deferred, ignore, patch} from '../../values/patch.js';
+import {deferred, ignore, patch, type Method} from '../../values/patch.js';
 import {outside} from '../../values/scope.js';
-import {transactionOf} from './shared-pool.js';
+import {finishesWithin} from '../../values/time.js';
+import {warn} from '../../values/warnings.js';
+import {transactionOf, type SharedPool} from './shared-pool.js';
 
-export interface KnexTransaction {
+// A transaction that is still open after this time may be waiting for a framework's hook.
+const HOOK_WAIT_MS = 5000;
+
+interface KnexTransaction {
   readonly executionPromise: Promise<unknown>;
   readonly client: {acquireConnection(): Promise<object>};
   isCompleted(): boolean;
@@ -17,6 +23,20 @@ type Reaction<From, To> = ((value: From) => To | PromiseLike<To>) | null | undef
 /** `await` and `Promise.all` subscribe with anonymous built-in functions. */
 const resumesWaiter = (callback: unknown): boolean => typeof callback === 'function' && callback.name === '' &&
   Function.prototype.toString.call(callback).includes('[native code]');
+
+/** Undefined: the hook that waits for the outcome must run now, because the transaction may be waiting for it. */
+async function outcomeUnlessAwaited(hooks: CommitHooks, awaited: Promise<undefined>): Promise<boolean | undefined> {
+  const {state} = hooks;
+  const committed = hooks.committed();
+  const waitMs = Math.min(HOOK_WAIT_MS, state.deadline.left / 2);
+  const isAwaited = await finishesWithin(Promise.race([awaited, committed]), waitMs);
+  if (state.ended) return committed;
+  if (isAwaited) return undefined;
+  if (state.doomed) return false;
+  warn(`a callback of Knex's executionPromise runs before the outcome of transaction ${state.gtrid}, which may be ` +
+    'waiting for it: use tx.afterCommit for a commit hook, and await for anything else');
+  return undefined;
+}
 
 /** A promise of a hook's chain. */
 class Link<T> extends Promise<T> {
@@ -67,7 +87,7 @@ class Hook {
   async follow(trx: KnexTransaction, local: Promise<unknown>): Promise<unknown> {
     const value = await local;
     const tx = transactionOf(await trx.client.acquireConnection());
-    const committed = await tx?.hooks.outcomeUnlessAwaited(this.awaited.promise);
+    const committed = tx && await outcomeUnlessAwaited(tx.hooks, this.awaited.promise);
     this.#afterEnd = committed !== undefined;
     if (committed !== false) return value;
     // The transaction has its own error, so a hook without a handler must not end the process.
@@ -76,7 +96,7 @@ class Hook {
   }
 }
 
-export function deferHooks(trx: KnexTransaction): void {
+function deferHooks(trx: KnexTransaction): void {
   const local = trx.executionPromise;
   for (const method of ['then', 'finally'] as const) {
     patch(local, method, (original, args) => {
@@ -85,4 +105,14 @@ export function deferHooks(trx: KnexTransaction): void {
       return hook.link(hook.follow(trx, local))[method](...args as []);
     });
   }
+}
+
+export function patchKnex(client: object, shared: SharedPool): void {
+  patch(client, 'transaction', (original, [container, ...rest]) => {
+    const withHooks = (trx: KnexTransaction): unknown => {
+      deferHooks(trx);
+      return (container as Method)(trx);
+    };
+    return original(shared.isShared() ? withHooks : container, ...rest);
+  });
 }

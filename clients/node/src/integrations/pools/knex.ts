@@ -2,10 +2,9 @@
 import {KNEX_TIMEOUT} from '../../drivers/borrower.js';
 import {borrowerOf} from '../../drivers/handle.js';
 import {checkSupported, KNEX_DISPOSED} from '../../values/library-internals.js';
-import {patch, type Method} from '../../values/patch.js';
+import {patch} from '../../values/patch.js';
 import {inLocalCall, unscoped} from '../../values/scope.js';
 import {routeRelease} from './driver-pools.js';
-import {deferHooks, type KnexTransaction} from './knex-hooks.js';
 import {SharedPool} from './shared-pool.js';
 
 export interface KnexClient {
@@ -30,12 +29,6 @@ export function shareKnex(client: KnexClient): SharedPool {
     borrowerOf(args[0])?.abort(KNEX_TIMEOUT);
     return unscoped(() => original(...args));
   });
-  patch(client, 'transaction', (original, [container, ...rest]) => {
-    const withHooks = (trx: KnexTransaction): unknown => {
-      deferHooks(trx);
-      return (container as Method)(trx);
-    };
-    return inLocalCall(() => original(shared.isShared() ? withHooks : container, ...rest));
-  });
+  patch(client, 'transaction', (original, args) => inLocalCall(() => original(...args)));
   return shared;
 }

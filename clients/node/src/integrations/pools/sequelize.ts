@@ -1,15 +1,10 @@
 // Sequelize 6 keeps a pool of its own in its connection manager.
 import {borrowerOf, deriveHandle} from '../../drivers/handle.js';
-import {checkSupported, commitHooksOf} from '../../values/library-internals.js';
+import {checkSupported} from '../../values/library-internals.js';
 import {patch} from '../../values/patch.js';
 import {inLocalCall} from '../../values/scope.js';
 import {routeRelease} from './driver-pools.js';
-import {SharedPool, transactionOf} from './shared-pool.js';
-
-interface LocalTransaction {
-  readonly connection?: object;
-  readonly parent?: LocalTransaction;
-}
+import {SharedPool} from './shared-pool.js';
 
 export interface Sequelize {
   readonly options: {readonly isolationLevel?: string};
@@ -21,24 +16,11 @@ export interface Sequelize {
   getQueryInterface(): object;
 }
 
-function deferCommitHooks(sequelize: Sequelize): void {
-  patch(sequelize.getQueryInterface(), 'commitTransaction', async (original, args) => {
-    const local = args[0] as LocalTransaction;
-    const tx = transactionOf(local.connection);
-    if (!tx) return original(...args);
-    const hooks = commitHooksOf(local).splice(0).map((hook) => () => hook.call(local, local));
-    const result = await original(...args);
-    if (local.parent) commitHooksOf(local.parent).push(...hooks);
-    else for (const hook of hooks) tx.afterCommit(hook);
-    return result;
-  });
-}
-
 // findOrCreate survives a duplicate key through a temporary function on PostgreSQL, which cannot be prepared, and by
 // catching the error on MariaDB, which would prevent the commit. A savepoint around the INSERT works on both.
 function insertUnderSavepoint(sequelize: Sequelize): void {
   patch(sequelize.getQueryInterface(), 'insert', (original, args) => {
-    const options = args[3] as {exception?: boolean; transaction?: LocalTransaction} | undefined;
+    const options = args[3] as {exception?: boolean; transaction?: {connection?: object}} | undefined;
     const handle = options?.transaction?.connection;
     const borrower = borrowerOf(handle);
     if (!options?.exception || !options.transaction || !handle || !borrower) return original(...args);
@@ -69,7 +51,6 @@ export function shareSequelize(sequelize: Sequelize): SharedPool {
     const nested = (args[0] as {transaction?: unknown} | undefined)?.transaction;
     return nested ? original(...args) : inLocalCall(() => original(...args));
   });
-  deferCommitHooks(sequelize);
   insertUnderSavepoint(sequelize);
   return shared;
 }

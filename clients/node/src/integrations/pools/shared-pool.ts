@@ -6,14 +6,15 @@ import {driverOf} from '../../drivers/drivers.js';
 import {makeHandle} from '../../drivers/handle.js';
 import type {Enlistments} from '../../transaction/enlistments.js';
 import type {Member} from '../../transaction/member.js';
+import type {Transaction} from '../../transaction/transaction.js';
 import {invalid} from '../../values/errors.js';
 import {currentScope, findScope, unscoped, type Scope} from '../../values/scope.js';
 import {Waiters} from './waiters.js';
 
-const transactions = new WeakMap<object, Scope['tx']>();
+const transactions = new WeakMap<object, Transaction>();
 
 /** The transaction in which a pool lent this connection, if any. */
-export const transactionOf = (connection: unknown): Scope['tx'] | undefined => transactions.get(connection as object);
+export const transactionOf = (connection: unknown): Transaction | undefined => transactions.get(connection as object);
 
 export class SharedPool implements Pool {
   readonly attachments: Pool['attachments'] = new Map();
@@ -29,7 +30,7 @@ export class SharedPool implements Pool {
     const scope = this.#scope();
     return scope?.enlistments.branchOf(this).then(({held, guard}) => {
       const handle = makeHandle(held.driver.connection, guard.borrow(scope.localCalls));
-      transactions.set(handle, scope.tx);
+      transactions.set(handle, scope.tx as Transaction);
       return handle;
     });
   }

@@ -3,8 +3,7 @@ import {invalid} from '../../values/errors.js';
 import {takesCallbacks} from '../../values/library-internals.js';
 import {can, patch} from '../../values/patch.js';
 import {inLocalCall} from '../../values/scope.js';
-import {warn} from '../../values/warnings.js';
-import {routeReplica, shareMysqlPool, sharePgPool} from './driver-pools.js';
+import {shareMysqlPool, sharePgPool} from './driver-pools.js';
 import {shareKnex} from './knex.js';
 import {shareSequelize} from './sequelize.js';
 import {SharedPool} from './shared-pool.js';
@@ -20,28 +19,25 @@ function namespaceOf(source: unknown): object | undefined {
 
 export const isPoolCluster = (source: unknown): boolean => can(source, 'getConnection', 'of') && !namespaceOf(source);
 
-function shareDrizzle(db: {$client: object; $primary?: object; $replicas?: {$client?: object}[]}):
-  SharedPool | undefined {
+export const isKnexClient = (source: unknown): boolean => can(source, 'queryCompiler', 'queryBuilder');
+export const isSequelize = (source: object): boolean => can(source, 'getQueryInterface');
+export const isTypeorm = (source: {driver?: object}): boolean =>
+  Boolean(source.driver) && can(source, 'createQueryRunner');
+
+function shareDrizzle(db: {$client: object}): SharedPool | undefined {
   patch(db, 'transaction', (original, args) => inLocalCall(() => original(...args)));
-  const shared = poolOf(db.$client);
-  if (!shared || !db.$primary) return shared;
-  const routed = db.$replicas?.map(({$client = {}}) => $client === db.$client || routeReplica($client, shared));
-  if (!routed?.every(Boolean)) {
-    warn('reads on the replicas of withReplicas run outside the transaction: read through db.$primary, or use a ' +
-      'version of Drizzle that has db.$replicas, with a pool for each replica');
-  }
-  return shared;
+  return poolOf(db.$client);
 }
 
 function share(source: object): SharedPool | undefined {
-  const {client, driver, pool, $client, transacting} = source as Record<string, object | undefined>;
+  const {client, pool, $client, transacting} = source as Record<string, object | undefined>;
   if (can(client, 'queryCompiler')) return poolOf(client);
-  if (can(source, 'queryCompiler', 'queryBuilder')) {
+  if (isKnexClient(source)) {
     if (transacting) throw invalid('this Knex object is already in a transaction: pass the Knex instance');
     return shareKnex(source as never);
   }
-  if (can(source, 'getQueryInterface')) return shareSequelize(source as never);
-  if (driver && can(source, 'createQueryRunner')) return shareTypeorm(source as never);
+  if (isSequelize(source)) return shareSequelize(source as never);
+  if (isTypeorm(source)) return shareTypeorm(source as never);
   if (can(source, 'selectFrom')) throw invalid('Kysely does not expose its pool: pass the pool that its dialect uses');
   if ($client) return shareDrizzle(source as never);
   if (can(pool, 'getConnection', 'promise')) return poolOf(pool);  // mysql2/promise.
@@ -54,15 +50,14 @@ function share(source: object): SharedPool | undefined {
   return 'totalCount' in source && can(source, 'connect') ? sharePgPool(source as never) : undefined;
 }
 
-const mariadbPools = new WeakSet();
+const mariadbPools = new WeakMap<object, SharedPool>();
 
-/** Lets the members of scopes check out from the source's pool. False if it has none. */
-export function manage(source: object): boolean {
-  if (!can(source, 'getConnection', 'activeConnections')) return poolOf(source) !== undefined;
+/** Lets the members of scopes check out from the source's pool. Undefined if it has none. */
+export function manage(source: object): SharedPool | undefined {
+  if (!can(source, 'getConnection', 'activeConnections')) return poolOf(source);
   // A pool of the package mariadb, which Prisma uses. Members need only its getConnection.
-  if (!mariadbPools.has(source)) shareMysqlPool(source as never, false);
-  mariadbPools.add(source);
-  return true;
+  if (!mariadbPools.has(source)) mariadbPools.set(source, shareMysqlPool(source as never, false));
+  return mariadbPools.get(source);
 }
 
 /** Undefined if `source` is neither a pool nor a framework instance. */
