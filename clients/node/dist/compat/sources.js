@@ -2,10 +2,9 @@
 Object.defineProperty(exports, "__esModule", { value: true });
 exports.patchSource = patchSource;
 exports.patchedPoolOf = patchedPoolOf;
-// Adds the patches that a framework needs only if it is attached or enlisted.
-const knex_hooks_js_1 = require("../integrations/pools/knex-hooks.js");
 const sources_js_1 = require("../integrations/pools/sources.js");
 const drizzle_replicas_js_1 = require("./drizzle-replicas.js");
+const knex_hooks_js_1 = require("./knex-hooks.js");
 const sequelize_hooks_js_1 = require("./sequelize-hooks.js");
 const typeorm_hooks_js_1 = require("./typeorm-hooks.js");
 const patched = new WeakSet();

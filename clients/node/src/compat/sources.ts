@@ -1,8 +1,8 @@
 // Adds the patches that a framework needs only if it is attached or enlisted.
-import {patchKnex} from '../integrations/pools/knex-hooks.js';
 import type {SharedPool} from '../integrations/pools/shared-pool.js';
 import {isKnexClient, isSequelize, isTypeorm, poolOf} from '../integrations/pools/sources.js';
 import {patchDrizzle} from './drizzle-replicas.js';
+import {patchKnex} from './knex-hooks.js';
 import {patchSequelize} from './sequelize-hooks.js';
 import {patchTypeorm} from './typeorm-hooks.js';
 

@@ -1,2 +1,2 @@
-import { type SharedPool } from './shared-pool.js';
+import { type SharedPool } from '../integrations/pools/shared-pool.js';
 export declare function patchKnex(client: object, shared: SharedPool): void;

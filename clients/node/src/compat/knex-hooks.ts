@@ -1,13 +1,13 @@
 // Applications attach commit hooks to Knex's `trx.executionPromise`. On an attached instance it resolves when a
 // savepoint is released, so this makes its callbacks wait for the global outcome. Code that awaits it must continue at
 // once instead, because the transaction may be waiting for that code.
-import type {CommitHooks} from '../../transaction/commit-hooks.js';
-import {AssentError} from '../../values/errors.js';
-import {deferred, ignore, patch, type Method} from '../../values/patch.js';
-import {outside} from '../../values/scope.js';
-import {finishesWithin} from '../../values/time.js';
-import {warn} from '../../values/warnings.js';
-import {transactionOf, type SharedPool} from './shared-pool.js';
+import {transactionOf, type SharedPool} from '../integrations/pools/shared-pool.js';
+import type {CommitHooks} from '../transaction/commit-hooks.js';
+import {AssentError} from '../values/errors.js';
+import {deferred, ignore, patch, type Method} from '../values/patch.js';
+import {outside} from '../values/scope.js';
+import {finishesWithin} from '../values/time.js';
+import {warn} from '../values/warnings.js';
 
 // A transaction that is still open after this time may be waiting for a framework's hook.
 const HOOK_WAIT_MS = 5000;

@@ -1,12 +1,15 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
 exports.patchKnex = patchKnex;
-const errors_js_1 = require("../../values/errors.js");
-const patch_js_1 = require("../../values/patch.js");
-const scope_js_1 = require("../../values/scope.js");
-const time_js_1 = require("../../values/time.js");
-const warnings_js_1 = require("../../values/warnings.js");
-const shared_pool_js_1 = require("./shared-pool.js");
+// Applications attach commit hooks to Knex's `trx.executionPromise`. On an attached instance it resolves when a
+// savepoint is released, so this makes its callbacks wait for the global outcome. Code that awaits it must continue at
+// once instead, because the transaction may be waiting for that code.
+const shared_pool_js_1 = require("../integrations/pools/shared-pool.js");
+const errors_js_1 = require("../values/errors.js");
+const patch_js_1 = require("../values/patch.js");
+const scope_js_1 = require("../values/scope.js");
+const time_js_1 = require("../values/time.js");
+const warnings_js_1 = require("../values/warnings.js");
 // A transaction that is still open after this time may be waiting for a framework's hook.
 const HOOK_WAIT_MS = 5000;
 /** `await` and `Promise.all` subscribe with anonymous built-in functions. */
