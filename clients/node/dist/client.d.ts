@@ -2,9 +2,7 @@ import { CoreClient } from './api/client.js';
 import { type ClientOptions } from './api/connect.js';
 import type { EnlistOptions } from './branch/pool.js';
 import { type Middleware, type MiddlewareOptions } from './integrations/http/middleware.js';
-import { type ScopeOptions, type Sources, type Transactions } from './integrations/scopes/scope.js';
-import type { Transaction } from './transaction/transaction.js';
-type ScopeWork<Of extends Sources, T> = (transactions: Transactions<Of>, tx: Transaction) => T | PromiseLike<T>;
+import { type ScopeOptions, type ScopeWork, type Sources } from './integrations/scopes/scope.js';
 export declare class Client extends CoreClient {
     #private;
     constructor(options?: ClientOptions);
@@ -20,9 +18,10 @@ export declare class Client extends CoreClient {
      * Outside a scope the pool works as before. Returns `pool`. */
     manage<Pool extends object>(pool: Pool): Pool;
     /** Makes a pool of pg or mysql2, or an instance of Knex, Drizzle, TypeORM or Sequelize, take part in every
-     * transaction and join of this client that uses it. For Kysely, pass the dialect's pool. Returns `source`. */
+     * transaction and join of this client that uses it. For Kysely, pass the dialect's pool. Returns `source`.
+     *
+     * Superseded by `scope`: use that in new code. */
     attach<Source extends object>(resource: string, source: Source, options?: EnlistOptions): Source;
     /** Express-style middleware: a request with the header `assent-transaction` is handled as a join. */
     middleware(options?: MiddlewareOptions): Middleware;
 }
-export {};

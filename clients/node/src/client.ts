@@ -1,22 +1,16 @@
 // The exported client: the core API, with support for pools, frameworks and HTTP servers.
 import {CoreClient} from './api/client.js';
 import {connect, type ClientOptions} from './api/connect.js';
-import {join} from './api/join.js';
 import type {Links} from './branch/links.js';
 import type {EnlistOptions} from './branch/pool.js';
+import {attach} from './compat/attach.js';
 import {guardCheckouts} from './compat/checkouts.js';
 import {patchedPoolOf, patchSource} from './compat/sources.js';
 import {middleware, type Middleware, type MiddlewareOptions} from './integrations/http/middleware.js';
-import {isPoolCluster, manage} from './integrations/pools/sources.js';
-import {Members} from './integrations/scopes/members.js';
-import {checkScope, participantsOf, type ScopeOptions, type Sources, type Transactions}
-  from './integrations/scopes/scope.js';
-import {checkEnlistOptions} from './transaction/enlistments.js';
-import type {Transaction} from './transaction/transaction.js';
+import {manage} from './integrations/pools/sources.js';
+import {runScope, type ScopeOptions, type ScopeWork, type Sources} from './integrations/scopes/scope.js';
 import {invalid} from './values/errors.js';
 import {checkNoMore} from './values/options.js';
-
-type ScopeWork<Of extends Sources, T> = (transactions: Transactions<Of>, tx: Transaction) => T | PromiseLike<T>;
 
 export class Client extends CoreClient {
   readonly #links: Links;
@@ -37,24 +31,7 @@ export class Client extends CoreClient {
   async scope<T>(sources: Sources, work: ScopeWork<Sources, T>, options: ScopeOptions = {}, ...extra: unknown[]):
     Promise<T | undefined> {
     checkNoMore('client.scope(sources, work, options)', extra);
-    checkScope(work, options);
-    const participants = participantsOf(this.#links, sources, options);
-    const {context, key, fingerprint, label, signal} = options;
-    if (context !== undefined) {
-      const members = new Members(participants, work);
-      const result = await join(this.#links, context, (tx) => members.work(tx), {key, fingerprint, label, signal})
-        .catch(async (error: unknown) => { throw await members.fail(error); });
-      await members.succeed();
-      return result;
-    }
-    return this.attempt({...options, localFirst: true}, () => {
-      const members = new Members(participants, work);
-      return {
-        work: (tx) => members.work(tx),
-        finish: async (run) => 'result' in run ? members.succeed().then(() => run) :
-          {...run, error: await members.fail(run.error)},
-      };
-    });
+    return await runScope(this.#links, (...args) => this.attempt(...args), sources, work, options);
   }
 
   /** Prepares a pool of pg, mysql2 or mariadb for `scope`, if a framework hides it: Prisma, Kysely and MikroORM do.
@@ -68,21 +45,11 @@ export class Client extends CoreClient {
   }
 
   /** Makes a pool of pg or mysql2, or an instance of Knex, Drizzle, TypeORM or Sequelize, take part in every
-   * transaction and join of this client that uses it. For Kysely, pass the dialect's pool. Returns `source`. */
+   * transaction and join of this client that uses it. For Kysely, pass the dialect's pool. Returns `source`.
+   *
+   * Superseded by `scope`: use that in new code. */
   attach<Source extends object>(resource: string, source: Source, options: EnlistOptions = {}): Source {
-    checkEnlistOptions('attach', options);
-    if (isPoolCluster(source)) {
-      throw invalid('attach: a pool cluster spans several databases; attach and use one result of cluster.of(name)');
-    }
-    const pool = patchedPoolOf(source);
-    if (!pool || typeof resource !== 'string') {
-      throw invalid('attach: pass a resource name, and a pool of pg or mysql2 or an instance of Knex, Drizzle (on a ' +
-        'pool), TypeORM or Sequelize; a single connection belongs in the option connections');
-    }
-    const attached = pool.attachments.get(this.#links)?.resource ?? resource;
-    if (attached !== resource) throw invalid(`this pool is attached as ${attached}: use another one for ${resource}`);
-    pool.attachments.set(this.#links, {resource, options});
-    this.#links.attached.add(resource);
+    attach(this.#links, resource, source, options);
     return source;
   }
 

@@ -1,7 +1,7 @@
-// The commit hooks of Knex and typeorm-transactional on attached sources.
+// The commit hooks of frameworks on attached sources.
 import assert from 'node:assert/strict';
-import {assertKept, client, fail, gate, ignore, RESOURCES, waitUntil} from '../system/fixture.mjs';
-import {withKnex, withTypeorm} from './models.mjs';
+import {assertKept, client, fail, gate, ignore, RESOURCES, test, waitUntil} from '../system/fixture.mjs';
+import {withKnex, withSequelize, withTypeorm} from './models.mjs';
 import {scenarios} from './scenarios.mjs';
 
 for (const resource of RESOURCES) {
@@ -73,3 +73,23 @@ scenarios('bank_pg', withTypeorm)('typeorm-transactional causes one warning', as
   assert.match(warnings.calls[0].arguments[0], /afterCommit\(hook\) and outside\(work\)/);
   await assertKept('bank_pg', [1, 2, 3, 4, 5]);
 });
+
+for (const create of [withKnex, withSequelize, withTypeorm]) {
+  test(`${create.name}: hooks wait for the global commit if a scope has used the source before attach`, async (t) => {
+    const {add, close, source, transaction, onCommit = (hook, trx) => { trx.executionPromise.then(hook, ignore); }} =
+      await create(true);
+    t.after(close);
+    await client.scope({bank_pg: source}, ({bank_pg}) => add(1, bank_pg));
+    client.attach('bank_pg', source);
+    const seen = [];
+    const addWithHook = (id) => transaction((local) => {
+      onCommit(() => seen.push(id), local);
+      return add(id, local);
+    });
+    await assert.rejects(client.transaction(() => addWithHook(2).then(fail)), /mine/);
+    await client.transaction(() => addWithHook(3));
+    await waitUntil(() => seen.includes(3));
+    assert.deepEqual(seen, [3]);
+    await assertKept('bank_pg', [1, 3]);
+  });
+}

@@ -1,13 +1,13 @@
 import { type TransactionOptions } from '../../api/client.js';
-import type { Links } from '../../branch/links.js';
+import type { Transaction } from '../../transaction/transaction.js';
 import { type TransactionOf } from './frameworks.js';
-import type { Participant } from './members.js';
 /** By resource: an instance of a supported framework, or a pool of pg or mysql2. */
 export type Sources = Readonly<Record<string, object>>;
 /** By resource: the framework's own transaction object, or a connection of the pool. */
 export type Transactions<Of extends Sources> = {
     readonly [Resource in keyof Of]: TransactionOf<Of[Resource]>;
 };
+export type ScopeWork<Of extends Sources, T> = (transactions: Transactions<Of>, tx: Transaction) => T | PromiseLike<T>;
 export interface ScopeOptions<Of extends Sources = Sources> extends Omit<TransactionOptions, 'connections' | 'onePhase' | 'localFirst' | 'protocol'> {
     /** By resource: the options of the framework's transaction, such as `{isolationLevel: 'Serializable'}`. */
     transactionOptions?: {
@@ -20,6 +20,3 @@ export interface ScopeOptions<Of extends Sources = Sources> extends Omit<Transac
     /** With `key`: a digest of the request. The same key with another fingerprint is refused. */
     fingerprint?: string | undefined;
 }
-export declare function checkScope(work: unknown, options: ScopeOptions): void;
-/** In a fixed order, so that scopes cannot deadlock on two exhausted pools. */
-export declare function participantsOf(links: Links, sources: Sources, { transactionOptions }: ScopeOptions): Participant[];

@@ -1,9 +1,9 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
-exports.checkScope = checkScope;
-exports.participantsOf = participantsOf;
-// The arguments of `client.scope`.
+exports.runScope = runScope;
+// Checks the arguments of `client.scope`, and runs it as a transaction or a join.
 const client_js_1 = require("../../api/client.js");
+const join_js_1 = require("../../api/join.js");
 const connections_js_1 = require("../../branch/connections.js");
 const local_sql_js_1 = require("../../branch/local-sql.js");
 const errors_js_1 = require("../../values/errors.js");
@@ -11,6 +11,7 @@ const options_js_1 = require("../../values/options.js");
 const scope_js_1 = require("../../values/scope.js");
 const sources_js_1 = require("../pools/sources.js");
 const frameworks_js_1 = require("./frameworks.js");
+const members_js_1 = require("./members.js");
 const OPTIONS = {
     ...Object.fromEntries(Object.entries(client_js_1.TRANSACTION_OPTIONS)
         .filter(([name]) => !['connections', 'onePhase', 'localFirst', 'protocol'].includes(name))),
@@ -44,5 +45,26 @@ function participantsOf(links, sources, { transactionOptions = {} }) {
         if (framework.owner && !links.testMode)
             (0, sources_js_1.manage)(framework.owner);
         return { resource, framework, options: transactionOptions[resource] };
+    });
+}
+/** @internal `attempt` runs a transaction, and repeats it as the options allow. */
+async function runScope(links, attempt, sources, work, options) {
+    checkScope(work, options);
+    const participants = participantsOf(links, sources, options);
+    const { context, key, fingerprint, label, signal } = options;
+    if (context !== undefined) {
+        const members = new members_js_1.Members(participants, work);
+        const result = await (0, join_js_1.join)(links, context, (tx) => members.work(tx), { key, fingerprint, label, signal })
+            .catch(async (error) => { throw await members.fail(error); });
+        await members.succeed();
+        return result;
+    }
+    return attempt({ ...options, localFirst: true }, () => {
+        const members = new members_js_1.Members(participants, work);
+        return {
+            work: (tx) => members.work(tx),
+            finish: async (run) => 'result' in run ? members.succeed().then(() => run) :
+                { ...run, error: await members.fail(run.error) },
+        };
     });
 }
