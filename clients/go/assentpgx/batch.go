@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"assent.example/assent.git/clients/go/internal/branch/own"
-	"assent.example/assent.git/clients/go/internal/branch/pgxrows"
+	"assent.example/assent.git/clients/go/internal/branch/pgxshared"
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/pgtype"
@@ -35,7 +35,7 @@ type batchResults struct {
 
 func (b batchResults) Exec() (tag pgconn.CommandTag, err error) {
 	if !b.guard.Use(func() { tag, err = b.native.Exec() }) {
-		err = pgxrows.ClosedError(b.guard)
+		err = pgxshared.ClosedError(b.guard)
 	}
 	return tag, err
 }
@@ -58,12 +58,12 @@ func (b batchResults) query() (r *rows, err error) {
 			r.fields = append(r.fields, result.FieldDescriptions()...)
 		}
 	}) {
-		err = pgxrows.ClosedError(b.guard)
+		err = pgxshared.ClosedError(b.guard)
 	}
 	if err != nil {
-		r.Rows = pgxrows.FailedRows(err)
+		r.Rows = pgxshared.FailedRows(err)
 	} else {
-		r.Rows = pgxrows.PartOf(b.guard, result, func() { r.tag = result.CommandTag() })
+		r.Rows = pgxshared.PartOf(b.guard, result, func() { r.tag = result.CommandTag() })
 	}
 	return r, err
 }

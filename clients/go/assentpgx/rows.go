@@ -1,7 +1,7 @@
 package assentpgx
 
 import (
-	"assent.example/assent.git/clients/go/internal/branch/pgxrows"
+	"assent.example/assent.git/clients/go/internal/branch/pgxshared"
 	"assent.example/assent.git/clients/go/internal/values"
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
@@ -9,7 +9,7 @@ import (
 )
 
 type rows struct {
-	pgxrows.Rows
+	pgxshared.Rows
 	futureRows
 	fields []pgconn.FieldDescription
 	tag    pgconn.CommandTag

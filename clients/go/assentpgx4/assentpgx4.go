@@ -6,7 +6,7 @@ import (
 
 	"assent.example/assent.git/clients/go/assent"
 	"assent.example/assent.git/clients/go/internal/branch/own"
-	"assent.example/assent.git/clients/go/internal/branch/pgxrows"
+	"assent.example/assent.git/clients/go/internal/branch/pgxshared"
 	"assent.example/assent.git/clients/go/internal/drivers"
 	"github.com/jackc/pgconn"
 	"github.com/jackc/pgproto3/v2"
@@ -90,12 +90,12 @@ func (h *Handle) QueryRow(ctx context.Context, sql string, args ...any) pgx.Row 
 func (h *Handle) query(ctx context.Context, sql string, args []any) *rows {
 	call, err := h.branch.Enter(ctx, sql)
 	if err != nil {
-		return &rows{Rows: pgxrows.FailedRows(err)}
+		return &rows{Rows: pgxshared.FailedRows(err)}
 	}
 	defer call.EndIfPanicked()
 	r := &rows{}
 	result, err := native(call).Query(call.Context(), sql, args...)
-	r.Rows = pgxrows.NewRows(call, result, err, func(closed bool) {
+	r.Rows = pgxshared.NewRows(call, result, err, func(closed bool) {
 		if closed {
 			r.tag = result.CommandTag()
 		} else {
@@ -129,7 +129,7 @@ type (
 )
 
 type rows struct {
-	pgxrows.Rows
+	pgxshared.Rows
 	futureRows
 	fields []pgproto3.FieldDescription
 	tag    pgconn.CommandTag

@@ -4,13 +4,13 @@ import (
 	"io"
 	"testing"
 
-	"assent.example/assent.git/clients/go/internal/branch/pgxrows"
+	"assent.example/assent.git/clients/go/internal/branch/pgxshared"
 	"assent.example/assent.git/clients/go/internal/testsupport/methodtest"
 	"github.com/jackc/pgx/v4"
 )
 
 func TestEveryPgx4MethodIsImplemented(t *testing.T) {
-	failed := &rows{Rows: pgxrows.FailedRows(io.EOF)}
+	failed := &rows{Rows: pgxshared.FailedRows(io.EOF)}
 	for name, missing := range map[string][]string{
 		"Rows": methodtest.Missing[pgx.Rows](failed),
 		"Row":  methodtest.Missing[pgx.Row](row{rows: failed}),

@@ -9,7 +9,7 @@ import (
 	"reflect"
 	"time"
 
-	"assent.example/assent.git/clients/go/internal/branch/pgxrows"
+	"assent.example/assent.git/clients/go/internal/branch/pgxshared"
 )
 
 // Since Go 1.27 a driver can scan into further types, as pgx does for arrays and ranges.
@@ -38,7 +38,7 @@ func (r *rows) ScanColumn(scan driver.ScanContext, index int, dest any) (err err
 			err = r.native.Scan(fields...)
 		}
 	}) {
-		return pgxrows.ClosedError(r.guard)
+		return pgxshared.ClosedError(r.guard)
 	} else if buffered {
 		return sql.ConvertAssign(scan, dest, r.current[index])
 	}

@@ -1,5 +1,5 @@
-// Package pgxrows guards the rows of pgx 4 and 5 without importing either.
-package pgxrows
+// Package pgxshared guards the rows of pgx 4 and 5 without importing either.
+package pgxshared
 
 import (
 	"errors"
