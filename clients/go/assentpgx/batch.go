@@ -21,8 +21,9 @@ func (h *Handle) SendBatch(ctx context.Context, batch *pgx.Batch) pgx.BatchResul
 		return batchResults{guard: own.FailedRows(err)}
 	}
 	defer call.EndIfPanicked()
-	types := native(call).TypeMap()
-	results := native(call).SendBatch(call.Context(), batch)
+	conn := pgxshared.ConnOf[*pgx.Conn](call)
+	types := conn.TypeMap()
+	results := conn.SendBatch(call.Context(), batch)
 	return batchResults{guard: call.Rows(results.Close), native: results, types: types}
 }
 
@@ -51,19 +52,16 @@ func (b batchResults) QueryRow() pgx.Row {
 }
 
 func (b batchResults) query() (r *rows, err error) {
-	r = &rows{types: b.types}
-	var result pgx.Rows
 	if !b.guard.Use(func() {
+		var result nativeRows
 		if result, err = b.native.Query(); err == nil {
-			r.fields = append(r.fields, result.FieldDescriptions()...)
+			r = &rows{Rows: pgxshared.PartOf(b.guard, result), types: b.types}
 		}
 	}) {
 		err = pgxshared.ClosedError(b.guard)
 	}
 	if err != nil {
-		r.Rows = pgxshared.FailedRows(err)
-	} else {
-		r.Rows = pgxshared.PartOf(b.guard, result, func() { r.tag = result.CommandTag() })
+		r = failedRows(err)
 	}
 	return r, err
 }

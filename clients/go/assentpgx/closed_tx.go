@@ -4,7 +4,6 @@ import (
 	"context"
 
 	"assent.example/assent.git/clients/go/internal/branch/own"
-	"assent.example/assent.git/clients/go/internal/branch/pgxshared"
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
 )
@@ -37,9 +36,9 @@ func (closedTx) Exec(context.Context, string, ...any) (pgconn.CommandTag, error)
 }
 
 func (closedTx) Query(context.Context, string, ...any) (pgx.Rows, error) {
-	return &rows{Rows: pgxshared.FailedRows(pgx.ErrTxClosed)}, pgx.ErrTxClosed
+	return failedRows(pgx.ErrTxClosed), pgx.ErrTxClosed
 }
 
 func (closedTx) QueryRow(context.Context, string, ...any) pgx.Row {
-	return row{rows: &rows{Rows: pgxshared.FailedRows(pgx.ErrTxClosed)}}
+	return row{rows: failedRows(pgx.ErrTxClosed)}
 }

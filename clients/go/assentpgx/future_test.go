@@ -5,13 +5,12 @@ import (
 	"testing"
 
 	"assent.example/assent.git/clients/go/internal/branch/own"
-	"assent.example/assent.git/clients/go/internal/branch/pgxshared"
 	"assent.example/assent.git/clients/go/internal/testsupport/methodtest"
 	"github.com/jackc/pgx/v5"
 )
 
 func TestEveryPgx5MethodIsImplemented(t *testing.T) {
-	failed := &rows{Rows: pgxshared.FailedRows(io.EOF)}
+	failed := failedRows(io.EOF)
 	for name, missing := range map[string][]string{
 		"Rows":         methodtest.Missing[pgx.Rows](failed),
 		"Row":          methodtest.Missing[pgx.Row](row{rows: failed}),

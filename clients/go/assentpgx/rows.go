@@ -8,16 +8,17 @@ import (
 	"github.com/jackc/pgx/v5/pgtype"
 )
 
+type nativeRows = pgxshared.NativeRows[pgconn.FieldDescription, pgconn.CommandTag]
+
 type rows struct {
-	pgxshared.Rows
+	*pgxshared.Rows[pgconn.FieldDescription, pgconn.CommandTag]
 	futureRows
-	fields []pgconn.FieldDescription
-	tag    pgconn.CommandTag
-	types  *pgtype.Map
+	types *pgtype.Map
 }
 
-func (r *rows) FieldDescriptions() []pgconn.FieldDescription { return r.fields }
-func (r *rows) CommandTag() pgconn.CommandTag                { return r.tag }
+func failedRows(err error) *rows {
+	return &rows{Rows: pgxshared.FailedRows[pgconn.FieldDescription, pgconn.CommandTag](err)}
+}
 
 // Conn withholds the connection, which could end the transaction.
 func (r *rows) Conn() *pgx.Conn { return nil }

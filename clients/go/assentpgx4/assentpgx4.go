@@ -23,34 +23,13 @@ type DB struct{ source own.Source }
 // New takes one connection of the pool for each transaction. A join keeps its connection until its caller has
 // decided; see Config.HeldSessionsMax.
 func New(resource string, pool *pgxpool.Pool) *DB {
-	db := &DB{own.Source{Resource: resource, Origin: pool, Pooled: true}}
-	if pool != nil {
-		db.source.Acquire = func(ctx context.Context) (drivers.Conn, error) {
-			pooled, err := pool.Acquire(ctx)
-			if err != nil {
-				return nil, err
-			}
-			return &drivers.Pgx{Wire: pooled.Conn().PgConn(), Native: pooled.Conn(), OnRelease: pooled.Release}, nil
-		}
-		full := func() bool { // The pool counts a wait only when that has ended.
-			stat := pool.Stat()
-			return stat.AcquiredConns() >= stat.MaxConns()
-		}
-		db.source.Watch = func() func() bool { return full }
-	}
-	return db
+	return &DB{pgxshared.PoolSource(resource, pool, pool.Acquire, pool.Stat, (*pgx.Conn).PgConn)}
 }
 
 // NewConn uses one connection, in one transaction at a time. Meanwhile use it only through the Handle. It is
 // closed if a transaction cannot leave it clean.
 func NewConn(resource string, conn *pgx.Conn) *DB {
-	db := &DB{own.Source{Resource: resource, Origin: conn}}
-	if conn != nil {
-		db.source.Acquire = func(context.Context) (drivers.Conn, error) {
-			return &drivers.Pgx{Wire: conn.PgConn(), Native: conn}, nil
-		}
-	}
-	return db
+	return &DB{pgxshared.ConnSource(resource, conn, conn.PgConn)}
 }
 
 // Source is internal to this module.
@@ -63,17 +42,11 @@ func (db *DB) In(tx *assent.Tx) *Handle { return &Handle{own.NewHandle(tx.Contex
 // commit, unless Savepoint undoes it. After the transaction every call fails.
 type Handle struct{ branch own.Handle }
 
-func native(call *own.Call) *pgx.Conn { return call.Conn().(*drivers.Pgx).Native.(*pgx.Conn) }
-
 // Exec is as in pgx.Tx.
 func (h *Handle) Exec(ctx context.Context, sql string, args ...any) (pgconn.CommandTag, error) {
-	call, err := h.branch.Enter(ctx, sql)
-	if err != nil {
-		return nil, err
-	}
-	defer call.EndIfPanicked()
-	tag, err := native(call).Exec(call.Context(), sql, args...)
-	return tag, call.End(err)
+	return pgxshared.Run(ctx, h.branch, func(ctx context.Context, conn *pgx.Conn) (pgconn.CommandTag, error) {
+		return conn.Exec(ctx, sql, args...)
+	}, sql)
 }
 
 // Query is as in pgx.Tx. Close the rows before the next statement.
@@ -88,32 +61,16 @@ func (h *Handle) QueryRow(ctx context.Context, sql string, args ...any) pgx.Row 
 }
 
 func (h *Handle) query(ctx context.Context, sql string, args []any) *rows {
-	call, err := h.branch.Enter(ctx, sql)
-	if err != nil {
-		return &rows{Rows: pgxshared.FailedRows(err)}
-	}
-	defer call.EndIfPanicked()
-	r := &rows{}
-	result, err := native(call).Query(call.Context(), sql, args...)
-	r.Rows = pgxshared.NewRows(call, result, err, func(closed bool) {
-		if closed {
-			r.tag = result.CommandTag()
-		} else {
-			r.fields = append(r.fields, result.FieldDescriptions()...)
-		}
-	})
-	return r
+	return &rows{Rows: pgxshared.Query(ctx, h.branch, sql, func(ctx context.Context, conn *pgx.Conn) (nativeRows, error) {
+		return conn.Query(ctx, sql, args...)
+	})}
 }
 
 // CopyFrom is as in pgx.Tx.
 func (h *Handle) CopyFrom(ctx context.Context, table pgx.Identifier, columns []string, source pgx.CopyFromSource) (int64, error) {
-	call, err := h.branch.Enter(ctx)
-	if err != nil {
-		return 0, err
-	}
-	defer call.EndIfPanicked()
-	count, err := native(call).CopyFrom(call.Context(), table, columns, source)
-	return count, call.End(err)
+	return pgxshared.Run(ctx, h.branch, func(ctx context.Context, conn *pgx.Conn) (int64, error) {
+		return conn.CopyFrom(ctx, table, columns, source)
+	})
 }
 
 // Savepoint calls f. If that returns an error, its statements on this database are undone, and the
@@ -128,15 +85,12 @@ type (
 	futureRow  struct{ pgx.Row }
 )
 
-type rows struct {
-	pgxshared.Rows
-	futureRows
-	fields []pgproto3.FieldDescription
-	tag    pgconn.CommandTag
-}
+type nativeRows = pgxshared.NativeRows[pgproto3.FieldDescription, pgconn.CommandTag]
 
-func (r *rows) FieldDescriptions() []pgproto3.FieldDescription { return r.fields }
-func (r *rows) CommandTag() pgconn.CommandTag                  { return r.tag }
+type rows struct {
+	*pgxshared.Rows[pgproto3.FieldDescription, pgconn.CommandTag]
+	futureRows
+}
 
 type row struct {
 	futureRow

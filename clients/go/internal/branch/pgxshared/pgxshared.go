@@ -1,11 +1,68 @@
-// Package pgxshared guards the rows of pgx 4 and 5 without importing either.
+// Package pgxshared is the common code of assentpgx and assentpgx4. The types of pgx are its type parameters.
 package pgxshared
 
 import (
+	"context"
 	"errors"
 
 	"assent.example/assent.git/clients/go/internal/branch/own"
+	"assent.example/assent.git/clients/go/internal/drivers"
 )
+
+type poolConn[Conn any] interface {
+	Conn() Conn
+	Release()
+}
+
+type poolStat interface {
+	AcquiredConns() int32
+	MaxConns() int32
+}
+
+// PoolSource takes a pool, which may be nil, two of its methods, and the method expression of pgx.Conn.PgConn.
+func PoolSource[Pool, Conn any, Pooled poolConn[Conn], Stat poolStat, Wire drivers.Wire](resource string, pool *Pool,
+	acquire func(context.Context) (Pooled, error), stat func() Stat, wire func(Conn) Wire) own.Source {
+	source := own.Source{Resource: resource, Origin: pool, Pooled: true}
+	if pool != nil {
+		source.Acquire = func(ctx context.Context) (drivers.Conn, error) {
+			pooled, err := acquire(ctx)
+			if err != nil {
+				return nil, err
+			}
+			return &drivers.Pgx{Wire: wire(pooled.Conn()), Native: pooled.Conn(), OnRelease: pooled.Release}, nil
+		}
+		full := func() bool { // The pool counts a wait only when that has ended.
+			now := stat()
+			return now.AcquiredConns() >= now.MaxConns()
+		}
+		source.Watch = func() func() bool { return full }
+	}
+	return source
+}
+
+// ConnSource takes a connection, which may be nil, and its method PgConn.
+func ConnSource[Conn any, Wire drivers.Wire](resource string, conn *Conn, wire func() Wire) own.Source {
+	source := own.Source{Resource: resource, Origin: conn}
+	if conn != nil {
+		source.Acquire = func(context.Context) (drivers.Conn, error) { return &drivers.Pgx{Wire: wire(), Native: conn}, nil }
+	}
+	return source
+}
+
+// ConnOf returns the *pgx.Conn of a call.
+func ConnOf[Conn any](call *own.Call) Conn { return call.Conn().(*drivers.Pgx).Native.(Conn) }
+
+// Run guards a call that sends these SQL texts and returns no rows.
+func Run[Conn, Result any](ctx context.Context, branch own.Handle, send func(context.Context, Conn) (Result, error),
+	texts ...string) (result Result, err error) {
+	call, err := branch.Enter(ctx, texts...)
+	if err != nil {
+		return result, err
+	}
+	defer call.EndIfPanicked()
+	result, err = send(call.Context(), ConnOf[Conn](call))
+	return result, call.End(err)
+}
 
 // ClosedError is the error of reading a closed result.
 func ClosedError(guard Guard) error {
@@ -23,7 +80,9 @@ type Guard interface {
 }
 
 // NativeRows has the methods that pgx.Rows has in both versions.
-type NativeRows interface {
+type NativeRows[Field, Tag any] interface {
+	FieldDescriptions() []Field
+	CommandTag() Tag
 	Next() bool
 	Scan(dest ...any) error
 	Values() ([]any, error)
@@ -32,31 +91,54 @@ type NativeRows interface {
 	Err() error
 }
 
-// Rows guards NativeRows.
-type Rows struct {
+// Rows guards NativeRows. It copies their fields and tag while the connection still belongs to the call.
+type Rows[Field, Tag any] struct {
 	guard  Guard
-	native NativeRows
+	native NativeRows[Field, Tag]
+	fields []Field
+	tag    Tag
 }
 
-// NewRows takes the results of Query. It calls describe while the connection still belongs to the call:
-// now, and again when the rows are closed.
-func NewRows(call *own.Call, native NativeRows, err error, describe func(closed bool)) Rows {
+// Query guards a call that returns rows.
+func Query[Field, Tag, Conn any](ctx context.Context, branch own.Handle, sql string,
+	send func(context.Context, Conn) (NativeRows[Field, Tag], error)) *Rows[Field, Tag] {
+	call, err := branch.Enter(ctx, sql)
 	if err != nil {
-		return FailedRows(call.End(err))
+		return FailedRows[Field, Tag](err)
 	}
-	describe(false)
-	return Rows{call.Rows(func() error {
-		native.Close()
-		describe(true)
-		return native.Err()
-	}), native}
+	defer call.EndIfPanicked()
+	native, err := send(call.Context(), ConnOf[Conn](call))
+	if err != nil {
+		return FailedRows[Field, Tag](call.End(err))
+	}
+	r := newRows(native)
+	r.guard = call.Rows(r.closeNative)
+	return r
+}
+
+func newRows[Field, Tag any](native NativeRows[Field, Tag]) *Rows[Field, Tag] {
+	return &Rows[Field, Tag]{native: native, fields: append([]Field(nil), native.FieldDescriptions()...)}
+}
+
+func (r *Rows[Field, Tag]) closeNative() error {
+	r.native.Close()
+	r.tag = r.native.CommandTag()
+	return r.native.Err()
 }
 
 // FailedRows lets a caller ignore the error of Query, as pgx allows.
-func FailedRows(err error) Rows { return Rows{guard: own.FailedRows(err)} }
+func FailedRows[Field, Tag any](err error) *Rows[Field, Tag] {
+	return &Rows[Field, Tag]{guard: own.FailedRows(err)}
+}
+
+// FieldDescriptions implements pgx.Rows.
+func (r *Rows[Field, Tag]) FieldDescriptions() []Field { return r.fields }
+
+// CommandTag implements pgx.Rows.
+func (r *Rows[Field, Tag]) CommandTag() Tag { return r.tag }
 
 // Next closes the rows after the last one.
-func (r Rows) Next() (more bool) {
+func (r *Rows[Field, Tag]) Next() (more bool) {
 	if r.guard.Use(func() { more = r.native.Next() }) && !more {
 		r.Close()
 	}
@@ -64,12 +146,12 @@ func (r Rows) Next() (more bool) {
 }
 
 // Scan closes the rows after an error, as pgx does.
-func (r Rows) Scan(dest ...any) error {
+func (r *Rows[Field, Tag]) Scan(dest ...any) error {
 	return r.read(func() error { return r.native.Scan(dest...) })
 }
 
 // Values implements pgx.Rows.
-func (r Rows) Values() (values []any, err error) {
+func (r *Rows[Field, Tag]) Values() (values []any, err error) {
 	err = r.read(func() (err error) {
 		values, err = r.native.Values()
 		return err
@@ -77,7 +159,7 @@ func (r Rows) Values() (values []any, err error) {
 	return values, err
 }
 
-func (r Rows) read(f func() error) (err error) {
+func (r *Rows[Field, Tag]) read(f func() error) (err error) {
 	if !r.guard.Use(func() { err = f() }) {
 		err = ClosedError(r.guard)
 	} else if err != nil {
@@ -87,22 +169,22 @@ func (r Rows) read(f func() error) (err error) {
 }
 
 // RawValues implements pgx.Rows.
-func (r Rows) RawValues() (values [][]byte) {
+func (r *Rows[Field, Tag]) RawValues() (values [][]byte) {
 	r.guard.Use(func() { values = r.native.RawValues() })
 	return values
 }
 
 // Close implements pgx.Rows.
-func (r Rows) Close() { r.guard.Close() }
+func (r *Rows[Field, Tag]) Close() { r.guard.Close() }
 
 // Closed reports whether the application or the end of the transaction has closed the rows.
-func (r Rows) Closed() bool { return !r.guard.Use(func() {}) }
+func (r *Rows[Field, Tag]) Closed() bool { return !r.guard.Use(func() {}) }
 
 // Err implements pgx.Rows.
-func (r Rows) Err() error { return r.guard.Err() }
+func (r *Rows[Field, Tag]) Err() error { return r.guard.Err() }
 
 // ScanFirst is the Scan of pgx.Row.
-func (r Rows) ScanFirst(errNoRows error, dest ...any) error {
+func (r *Rows[Field, Tag]) ScanFirst(errNoRows error, dest ...any) error {
 	if !r.Next() {
 		if err := r.Err(); err != nil {
 			return err
@@ -115,27 +197,24 @@ func (r Rows) ScanFirst(errNoRows error, dest ...any) error {
 	return r.guard.Close()
 }
 
-// PartOf guards one result of a batch. Closing it leaves the batch open.
-func PartOf(batch *own.Rows, native NativeRows, onClose func()) Rows {
-	return Rows{&part{batch: batch, native: native, onClose: onClose}, native}
+// PartOf guards one result of a batch. Closing it leaves the batch open. Call it inside batch.Use.
+func PartOf[Field, Tag any](batch *own.Rows, native NativeRows[Field, Tag]) *Rows[Field, Tag] {
+	r := newRows(native)
+	r.guard = &part{batch: batch, close: r.closeNative}
+	return r
 }
 
 type part struct {
-	batch   *own.Rows
-	native  NativeRows
-	onClose func()
-	closed  bool
-	err     error
+	batch  *own.Rows
+	close  func() error
+	closed bool
+	err    error
 }
 
 func (p *part) Use(f func()) bool { return !p.closed && p.batch.Use(f) }
 
 func (p *part) Close() error {
-	p.Use(func() {
-		p.native.Close()
-		p.onClose()
-		p.closed, p.err = true, p.native.Err()
-	})
+	p.Use(func() { p.closed, p.err = true, p.close() })
 	return p.Err()
 }
 
