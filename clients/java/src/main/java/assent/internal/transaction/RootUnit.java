@@ -207,12 +207,29 @@ public class RootUnit extends Unit {
         reply = calls.rollBack(prepared ? cluster.timeouts.rollback() : LEAVING);
         own.apply(reply);
       } catch (CallFailure failure) { // No Commit was sent, so it ends at its deadline.
-        Background.LOG.log(System.Logger.Level.INFO,
-            this + " is left to its deadline: " + failure.getMessage());
+        if (options.key().isEmpty()) {
+          leaveToDeadline(failure);
+        } else {
+          cluster.background.later(Duration.ZERO, this::releaseKey);
+        }
       }
     }
     // Without a Commit, an expired outcome can only have been an abort.
     noteRollback(
         reply.outcome() == Outcome.EXPIRED ? Replies.aborted(gtrid, reply.abort()) : reply);
+  }
+
+  /** Repeats the Rollback, because the next attempt can't begin while this one has the key. */
+  private void releaseKey() {
+    try {
+      calls.rollBack(Deadlines.left(deadline));
+    } catch (CallFailure failure) {
+      leaveToDeadline(failure);
+    }
+  }
+
+  private void leaveToDeadline(CallFailure failure) {
+    Background.LOG.log(System.Logger.Level.INFO,
+        this + " is left to its deadline: " + failure.getMessage());
   }
 }
