@@ -30,8 +30,10 @@ class Manual(unittest.TestCase):
 
     def test_plain_api(self) -> None:
         await_snapshots(shared())
-        # Subclasses share the cluster, so each needs its own idempotency key.
-        body = example("client.snapshot(", self.guide).replace("order-17", type(self).__name__)
+        # Subclasses share the cluster, so each needs its own idempotency key. If the JVM stalls
+        # during Begin, the abandoned transaction holds that key for its timeout of 60 s.
+        body = example("client.snapshot(", self.guide).replace(
+            '.key("order-17")', f'.key("{type(self).__name__}").retryFor(Duration.ofMinutes(3))')
         lines = self.run_program(f"""
             import assent.*; import java.time.Duration; import java.util.List;
             class First {{ public static void main(String[] arguments) {{

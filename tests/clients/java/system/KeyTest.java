@@ -1,5 +1,8 @@
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import assent.KeyInUseException;
+import assent.Outcome;
 import assent.TransactionOptions;
 import java.io.IOException;
 import java.time.Duration;
@@ -34,5 +37,17 @@ final class KeyTest extends Bank {
     gaveUp.countDown();
     client.run(once.retryFor(HANG), tx -> write("a"));
     assertKept("a", "a");
+  }
+
+  /** The client can't distinguish its first Begin from another caller's, so it must not end it. */
+  @Test
+  void lostReplyToBeginKeepsTheKeyUntilThatTransactionEnds() throws Exception {
+    coordinator.cutAfter(key);
+    String holder =
+        assertThrows(KeyInUseException.class, () -> client.run(once, tx -> write("a"))).gtrid();
+    assertEquals(Outcome.UNKNOWN, client.resolve(holder, Duration.ZERO).outcome());
+    assentctl("rollback", holder);
+    client.run(once, tx -> write("b"));
+    assertKept("b", "b");
   }
 }
