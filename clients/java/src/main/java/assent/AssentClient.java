@@ -7,7 +7,6 @@ import assent.internal.transaction.JoinUnit;
 import assent.internal.transaction.LeasedLock;
 import assent.internal.transaction.Queries;
 import assent.internal.transaction.RootUnit;
-import assent.internal.transaction.Scope;
 import assent.internal.transaction.SnapshotUnit;
 import assent.internal.transaction.TestModeUnit;
 import assent.internal.transaction.TransactionContext;
@@ -138,7 +137,7 @@ public final class AssentClient implements AutoCloseable {
 
   /** The calling thread's transaction, whether JTA, {@link #run} or {@link #join} began it. */
   public Optional<Transaction> current() {
-    return Optional.ofNullable(Scope.current()).map(Unit::transaction);
+    return Optional.ofNullable(Unit.current()).map(Unit::transaction);
   }
 
   /** Waits for the outcome of any transaction. It is UNKNOWN if none arrives within the timeout. */

@@ -7,7 +7,6 @@ import assent.TransactionOptions;
 import assent.internal.branch.Modes;
 import assent.internal.integrations.SpringAttributes;
 import assent.internal.transaction.RootUnit;
-import assent.internal.transaction.Scope;
 import assent.internal.transaction.Unit;
 import assent.internal.values.Checks;
 import jakarta.transaction.HeuristicMixedException;
@@ -54,7 +53,7 @@ public final class AssentTransactionManager
 
   @Override
   public void begin() throws NotSupportedException, SystemException {
-    Unit current = Scope.current();
+    Unit current = Unit.current();
     if (current != null && !current.hasEnded()) {
       throw new NotSupportedException("this thread is already in " + current + ", and nested "
           + "transactions are not supported: suspend it first, or use a savepoint");
@@ -99,22 +98,22 @@ public final class AssentTransactionManager
 
   /** Another thread may have ended it. */
   private static void leave(Unit unit) {
-    if (Scope.current() == unit && unit.hasEnded()) {
-      Scope.swap(null);
+    if (Unit.current() == unit && unit.hasEnded()) {
+      Unit.swap(null);
     }
   }
 
   @Override
   public Transaction suspend() {
-    Unit suspended = Scope.swap(null);
+    Unit suspended = Unit.swap(null);
     return suspended == null ? null : new JtaTransaction(suspended);
   }
 
   @Override
   public void resume(Transaction transaction) throws InvalidTransactionException {
-    if (Scope.current() != null) {
+    if (Unit.current() != null) {
       throw new IllegalStateException(
-          "this thread is already in " + Scope.current() + ": suspend it first");
+          "this thread is already in " + Unit.current() + ": suspend it first");
     }
     if (transaction == null) { // As returned by suspend() outside a transaction.
       return;
@@ -123,7 +122,7 @@ public final class AssentTransactionManager
       throw new InvalidTransactionException(
           transaction + " has ended, or does not belong to this transaction manager");
     }
-    Scope.swap(ours.unit());
+    Unit.swap(ours.unit());
   }
 
   /** Applies to the transactions that this thread begins. Zero restores the default. */
@@ -138,13 +137,13 @@ public final class AssentTransactionManager
 
   @Override
   public Transaction getTransaction() {
-    Unit current = Scope.current();
+    Unit current = Unit.current();
     return current == null ? null : new JtaTransaction(current);
   }
 
   @Override
   public int getStatus() {
-    Unit current = Scope.current();
+    Unit current = Unit.current();
     if (current == null) {
       return Status.STATUS_NO_TRANSACTION;
     }
@@ -194,7 +193,7 @@ public final class AssentTransactionManager
   }
 
   private static JtaTransaction required() {
-    Unit current = Scope.current();
+    Unit current = Unit.current();
     if (current == null) {
       throw new IllegalStateException("this thread has no transaction: call begin() first");
     }

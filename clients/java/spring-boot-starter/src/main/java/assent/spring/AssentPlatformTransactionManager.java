@@ -10,7 +10,6 @@ import assent.TransactionOptions;
 import assent.internal.transaction.Boundary;
 import assent.internal.transaction.JoinUnit;
 import assent.internal.transaction.RootUnit;
-import assent.internal.transaction.Scope;
 import assent.internal.transaction.SnapshotUnit;
 import assent.internal.transaction.Unit;
 import java.sql.SQLException;
@@ -119,7 +118,7 @@ public final class AssentPlatformTransactionManager extends AbstractPlatformTran
   @Override
   protected void doBegin(Object object, TransactionDefinition definition) {
     TransactionObject target = (TransactionObject) object;
-    target.outer = Scope.current();
+    target.outer = Unit.current();
     if (target.outer != null && !target.outer.hasEnded()
         && !(target.outer instanceof SnapshotUnit)) {
       throw new IllegalTransactionStateException("this thread is already in " + target.outer
@@ -179,7 +178,7 @@ public final class AssentPlatformTransactionManager extends AbstractPlatformTran
         }
       }
     } finally {
-      Scope.swap(outer);
+      Unit.swap(outer);
     }
   }
 
@@ -234,7 +233,7 @@ public final class AssentPlatformTransactionManager extends AbstractPlatformTran
     try {
       target.transaction.cleanUp();
     } finally {
-      Scope.swap(target.outer);
+      Unit.swap(target.outer);
       if (target.hooks != null) {
         target.hooks.runAfterOutcome((JoinUnit) target.transaction.unit());
       }

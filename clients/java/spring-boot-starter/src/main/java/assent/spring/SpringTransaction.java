@@ -3,7 +3,6 @@ package assent.spring;
 import assent.AbortedException;
 import assent.AssentException;
 import assent.internal.transaction.JoinUnit;
-import assent.internal.transaction.Scope;
 import assent.internal.transaction.Unit;
 import java.sql.SQLException;
 import java.sql.Statement;
@@ -97,11 +96,11 @@ final class SpringTransaction {
   void suspend() {
     contexts.forEach(PersistenceUnit.Context::suspend);
     holders.keySet().forEach(TransactionSynchronizationManager::unbindResource);
-    suspendedScope = Scope.swap(null);
+    suspendedScope = Unit.swap(null);
   }
 
   void resume() {
-    Scope.swap(suspendedScope);
+    Unit.swap(suspendedScope);
     holders.forEach(TransactionSynchronizationManager::bindResource);
     contexts.forEach(PersistenceUnit.Context::resume);
   }

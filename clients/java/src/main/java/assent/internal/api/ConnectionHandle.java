@@ -9,7 +9,7 @@ import assent.internal.branch.Lease;
 import assent.internal.branch.OwnBranch;
 import assent.internal.drivers.DatabaseErrors;
 import assent.internal.transaction.Cluster;
-import assent.internal.transaction.Scope;
+import assent.internal.transaction.Operation;
 import assent.internal.transaction.Unit;
 import java.lang.reflect.Method;
 import java.sql.Connection;
@@ -81,7 +81,7 @@ public final class ConnectionHandle extends Handle<Connection> {
   /** In a transaction, all handles of a source share one connection. */
   public static Connection open(Cluster cluster, ConnectionSource source,
       ConnectionSource.Login login) throws SQLException {
-    Unit unit = Scope.current();
+    Unit unit = Unit.current();
     try {
       if (unit == null) {
         return new ConnectionHandle(cluster, source.borrow(login), null, false).proxy;
@@ -131,7 +131,7 @@ public final class ConnectionHandle extends Handle<Connection> {
   /** The unit to which a call of this thread belongs; null for none. */
   private Unit unitOfCall() throws SQLException {
     Unit last = unit;
-    Unit current = explicit ? last : Scope.current();
+    Unit current = explicit ? last : Unit.current();
     if (closed.get()) {
       throw refuse(current, resource + ": the connection is closed");
     }
@@ -208,7 +208,7 @@ public final class ConnectionHandle extends Handle<Connection> {
   }
 
   /** Runs a call that reads the results of an earlier one, and so may report its failure. */
-  <T> T results(Unit.Operation<T, SQLException> call) throws SQLException {
+  <T> T results(Operation<T, SQLException> call) throws SQLException {
     try {
       return call.run();
     } catch (SQLException e) {

@@ -1,7 +1,6 @@
 package assent.internal.integrations;
 
 import assent.AssentDataSource;
-import assent.internal.transaction.Scope;
 import assent.internal.transaction.Unit;
 import java.lang.reflect.Modifier;
 import java.sql.SQLException;
@@ -44,7 +43,7 @@ final class EntityManagerGuard implements MethodInterceptor {
 
   @Override
   public Object invoke(MethodInvocation call) throws Throwable {
-    Unit unit = Scope.current();
+    Unit unit = Unit.current();
     if (unit != null && call.getMethod().getName().equals("prepareTransaction")
         && !TransactionSynchronizationManager.isCurrentTransactionReadOnly()) {
       Object given = call.getArguments()[0];

@@ -1,7 +1,7 @@
 package assent.internal.integrations;
 
 import assent.internal.transaction.JoinUnit;
-import assent.internal.transaction.Scope;
+import assent.internal.transaction.Unit;
 import java.lang.reflect.Method;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
@@ -65,7 +65,7 @@ final class JoinListeners implements EventListenerFactory, Ordered {
     @Override
     public void onApplicationEvent(ApplicationEvent event) {
       super.onApplicationEvent(event);
-      if (Scope.current() instanceof JoinUnit join
+      if (Unit.current() instanceof JoinUnit join
           && TransactionSynchronizationManager.isSynchronizationActive()
           && TransactionSynchronizationManager.isActualTransactionActive()) {
         if (getTransactionPhase() == TransactionPhase.AFTER_COMMIT) {

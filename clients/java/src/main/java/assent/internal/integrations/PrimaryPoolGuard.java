@@ -2,7 +2,6 @@ package assent.internal.integrations;
 
 import assent.AssentClient;
 import assent.AssentDataSource;
-import assent.internal.transaction.Scope;
 import assent.internal.transaction.SnapshotUnit;
 import assent.internal.transaction.Unit;
 import java.sql.Connection;
@@ -18,7 +17,7 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  * particular one bypasses the transaction. While a thread is in a transaction, this guard takes the
  * place of the pool's thread-bound connection, for which Spring looks before it asks the pool.
  */
-final class PrimaryPoolGuard implements Scope.Listener {
+final class PrimaryPoolGuard implements Unit.Listener {
   private static final class Refusal extends ConnectionHolder {
     Refusal() {
       super(Refusal::refuse);
@@ -26,7 +25,7 @@ final class PrimaryPoolGuard implements Scope.Listener {
 
     private static Connection refuse() {
       throw new InvalidDataAccessApiUsageException("the primary DataSource bean is the pool "
-          + "inside an AssentDataSource, so this statement would not be part of " + Scope.current()
+          + "inside an AssentDataSource, so this statement would not be part of " + Unit.current()
           + ": move @Primary to the AssentDataSource");
     }
   }

@@ -11,35 +11,68 @@ import java.util.Set;
 
 /** The transactions, joins and batches that a client has to finish before it closes. */
 final class Admission {
-  private final Set<Object> running = new HashSet<>(); // Units, batches and threads.
+  /** A unit, a batch, or a body with its retries. */
+  interface Activity {
+    /** Whether the calling thread's further calls belong to it. */
+    default boolean isOfThisThread() {
+      return false;
+    }
+
+    /** Whether it can't end while the calling thread waits for it. */
+    default boolean needsThisThread() {
+      return false;
+    }
+
+    /** How much longer a closing client waits for it. The grace period counts from the close. */
+    long nanosToWait(Deadline grace, Duration commitTimeout);
+  }
+
+  private record Body(Thread thread) implements Activity {
+    @Override
+    public boolean isOfThisThread() {
+      return thread == Thread.currentThread();
+    }
+
+    @Override
+    public boolean needsThisThread() {
+      return isOfThisThread();
+    }
+
+    @Override
+    public long nanosToWait(Deadline grace, Duration commitTimeout) {
+      return grace.timeRemaining(NANOSECONDS);
+    }
+  }
+
+  private final Set<Activity> running = new HashSet<>();
   private boolean closed;
 
   /** A thread with running work may retry, and make other calls, while the client drains. */
   synchronized void checkOpen() {
-    if (closed && running.stream().noneMatch(work -> work == Thread.currentThread()
-        || work instanceof Unit unit && unit.isOfThisThread())) {
+    if (closed && running.stream().noneMatch(Activity::isOfThisThread)) {
       throw new InvalidRequestException("the AssentClient is closed: create another");
     }
   }
 
-  <T, E extends Exception> T inBody(Unit.Operation<T, E> body) throws E {
-    boolean outermost = enter(Thread.currentThread());
+  <T, E extends Exception> T inBody(Operation<T, E> body) throws E {
+    Body activity = new Body(Thread.currentThread());
+    boolean outermost = enter(activity);
     try {
       return body.run();
     } finally {
       if (outermost) {
-        leave(Thread.currentThread());
+        leave(activity);
       }
     }
   }
 
   /** False if it has entered before. */
-  synchronized boolean enter(Object work) {
+  synchronized boolean enter(Activity work) {
     checkOpen();
     return running.add(work);
   }
 
-  synchronized void leave(Object work) {
+  synchronized void leave(Activity work) {
     running.remove(work);
     notifyAll();
   }
@@ -52,12 +85,11 @@ final class Admission {
    */
   synchronized boolean drain(Duration commitTimeout) {
     closed = true;
-    running.removeIf(work -> work == Thread.currentThread()
-        || work instanceof Unit unit && unit.wasEndedByThisThread());
+    running.removeIf(Activity::needsThisThread);
     Deadline grace = Deadlines.after(commitTimeout);
     boolean interrupted = false;
     for (long left; (left = running.stream()
-        .mapToLong(work -> nanosToWait(work, grace, commitTimeout)).max().orElse(0)) > 0;) {
+        .mapToLong(work -> work.nanosToWait(grace, commitTimeout)).max().orElse(0)) > 0;) {
       try {
         NANOSECONDS.timedWait(this, left);
       } catch (InterruptedException e) {
@@ -67,20 +99,5 @@ final class Admission {
     running.clear();
     notifyAll();
     return Thread.interrupted() || interrupted;
-  }
-
-  private static long nanosToWait(Object work, Deadline grace, Duration commitTimeout) {
-    if (work instanceof Batch) {
-      return Long.MAX_VALUE; // It runs no application code, and its calls have timeouts.
-    }
-    if (work instanceof Unit unit) {
-      if (!unit.gtrid.isEmpty() && (unit.isEnding() || !unit.isDemarcatedByJta())) {
-        return unit.deadline.timeRemaining(NANOSECONDS) + commitTimeout.toNanos();
-      }
-      if (unit.isSuspended() && !unit.owner.isAlive()) {
-        return 0;
-      }
-    }
-    return grace.timeRemaining(NANOSECONDS);
   }
 }

@@ -92,7 +92,7 @@ final class AgentBranch {
     });
   }
 
-  private <T> T exclusively(Unit.Operation<T, CallFailure> operation) {
+  private <T> T exclusively(Operation<T, CallFailure> operation) {
     if (lock.isHeldByCurrentThread()) {
       throw new InvalidRequestException(
           resource + " is streaming a result: run the statement after the stream has ended");

@@ -32,7 +32,7 @@ import java.time.Duration;
 import java.util.List;
 
 /** A whole transaction in one call. */
-public final class Batch {
+public final class Batch implements Admission.Activity {
   private static final int BYTES_MAX = 1 << 20;
   private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(60);
 
@@ -66,6 +66,11 @@ public final class Batch {
     } finally {
       cluster.admission.leave(this);
     }
+  }
+
+  @Override
+  public long nanosToWait(Deadline grace, Duration commitTimeout) {
+    return Long.MAX_VALUE; // It runs no application code, and its calls have timeouts.
   }
 
   private BatchResult retry() {

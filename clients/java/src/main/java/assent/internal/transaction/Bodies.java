@@ -70,7 +70,7 @@ public final class Bodies {
 
   /** The test mode: the work becomes part of a test's own transaction. */
   private static <T, E extends Exception> Done<T> runInOuter(Work<T, E> work) throws E {
-    Unit outer = Scope.current();
+    Unit outer = Unit.current();
     try {
       return new Done<>(work.call(outer.transaction()),
           new Result(outer.gtrid, Outcome.COMMITTED, true, List.of(), Replies.NO_ABORT, false));
@@ -81,26 +81,26 @@ public final class Bodies {
   }
 
   private static boolean isNested() {
-    return Scope.current() != null && !Scope.current().hasEnded();
+    return Unit.current() != null && !Unit.current().hasEnded();
   }
 
   /** A framework would keep using the outer transaction's sessions. */
   static void refuseNesting() {
     if (isNested()) {
-      throw new InvalidRequestException("this thread is already in " + Scope.current() + ": use "
+      throw new InvalidRequestException("this thread is already in " + Unit.current() + ": use "
           + "AssentClient.current(), or suspend it with the TransactionManager first");
     }
   }
 
   private static <T, E extends Exception> T runIn(Unit unit, Work<T, E> work) throws E {
-    Unit outer = Scope.current();
+    Unit outer = Unit.current();
     try {
       Boundary.Begun begun =
           (unit instanceof SnapshotUnit ? Boundary.DIRECT : unit.cluster.boundary).begin(unit);
       T value;
       try {
         value = work.call(unit.transaction());
-        if (Scope.current() != unit) {
+        if (Unit.current() != unit) {
           throw new InvalidRequestException(unit + " was suspended, and was not resumed before "
               + "its work returned: call TransactionManager.resume");
         }
@@ -111,7 +111,7 @@ public final class Bodies {
       begun.finish().run();
       return value;
     } finally {
-      Scope.swap(outer);
+      Unit.swap(outer);
     }
   }
 

@@ -37,7 +37,7 @@ public final class Cluster implements AutoCloseable {
   final Map<String, String> kinds = new ConcurrentHashMap<>();
   final Set<Unit> openUnits = ConcurrentHashMap.newKeySet();
   final Admission admission = new Admission();
-  final List<Scope.Listener> scopeListeners = new CopyOnWriteArrayList<>();
+  final List<Unit.Listener> scopeListeners = new CopyOnWriteArrayList<>();
   volatile Boundary boundary = Boundary.DIRECT;
   private final Set<DataSource> wrappedPools =
       Collections.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>()));
@@ -84,7 +84,7 @@ public final class Cluster implements AutoCloseable {
     boundary = value;
   }
 
-  public void addScopeListener(Scope.Listener listener) {
+  public void addScopeListener(Unit.Listener listener) {
     scopeListeners.add(listener);
   }
 

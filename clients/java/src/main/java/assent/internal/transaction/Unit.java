@@ -1,5 +1,7 @@
 package assent.internal.transaction;
 
+import static java.util.concurrent.TimeUnit.NANOSECONDS;
+
 import assent.Abort;
 import assent.AbortCause;
 import assent.AbortedException;
@@ -27,22 +29,23 @@ import java.util.concurrent.locks.ReentrantLock;
  * the work is complete enough to count; the subclasses talk to the coordinator. Several threads may
  * work in a unit, and one ends it.
  */
-public abstract class Unit {
+public abstract class Unit implements Admission.Activity {
   /** The last three are final. A finished join is UNKNOWN, because its caller decides later. */
   public enum Phase { ACTIVE, ROLLBACK_ONLY, PREPARING, ROLLING_BACK, COMMITTED, ABORTED, UNKNOWN }
 
-  /** A piece of work. */
-  public interface Operation<T, E extends Exception> {
-    T run() throws E;
+  /** Is told when the calling thread's association with a unit of one client changes. */
+  public interface Listener {
+    void entered(Unit unit);
+
+    void left();
   }
+
+  /** It spans all clients, so that mixing two can be detected. */
+  private static final ThreadLocal<Unit> CURRENT = new ThreadLocal<>();
 
   final Cluster cluster;
   final Enlistments own = new Enlistments(this);
   final AgentWork agentWork = new AgentWork(this);
-  /** The number of threads that are associated with it. */
-  final AtomicInteger threads = new AtomicInteger();
-  /** The thread that began it, or the last one that resumed it if JTA demarcates it. */
-  volatile Thread owner = Thread.currentThread();
   volatile String gtrid = "";
   volatile String token = "";
   volatile String traceparent = "";
@@ -55,6 +58,10 @@ public abstract class Unit {
   /** It has requested a named lock. */
   volatile boolean locking;
 
+  /** The number of threads that are associated with it. */
+  private final AtomicInteger threads = new AtomicInteger();
+  /** The thread that began it, or the last one that resumed it if JTA demarcates it. */
+  private volatile Thread owner = Thread.currentThread();
   private final Callbacks callbacks = new Callbacks();
   private final Transaction transaction = new TransactionHandle(this);
   private final AtomicInteger operations = new AtomicInteger();
@@ -71,6 +78,31 @@ public abstract class Unit {
   Unit(Cluster cluster) {
     cluster.checkOpen();
     this.cluster = cluster;
+  }
+
+  /** The calling thread's unit, or null. */
+  public static Unit current() {
+    return CURRENT.get();
+  }
+
+  /** Suspends the thread's unit, and associates the given one, which may be null. */
+  public static Unit swap(Unit unit) {
+    Unit previous = CURRENT.get();
+    if (previous != unit) {
+      if (previous != null) {
+        previous.threads.decrementAndGet();
+        previous.cluster.scopeListeners.forEach(Listener::left);
+      }
+      if (unit != null) {
+        unit.threads.incrementAndGet();
+        if (unit.isDemarcatedByJta()) {
+          unit.owner = Thread.currentThread();
+        }
+        unit.cluster.scopeListeners.forEach(listener -> listener.entered(unit));
+      }
+      CURRENT.set(unit);
+    }
+    return previous;
   }
 
   /** Makes the first calls. After a failure the caller must call {@link #rollBack}. */
@@ -112,7 +144,7 @@ public abstract class Unit {
   public final void begin() {
     cluster.admission.enter(this);
     cluster.openUnits.add(this);
-    Scope.swap(this);
+    swap(this);
     try {
       open();
     } catch (RuntimeException | Error e) {
@@ -161,15 +193,29 @@ public abstract class Unit {
   }
 
   /** Also true if this thread has suspended it. */
-  boolean isOfThisThread() {
-    return owner == Thread.currentThread() || Scope.current() == this;
+  @Override
+  public boolean isOfThisThread() {
+    return owner == Thread.currentThread() || current() == this;
+  }
+
+  @Override
+  public boolean needsThisThread() {
+    return wasEndedByThisThread();
+  }
+
+  @Override
+  public long nanosToWait(Deadline grace, Duration commitTimeout) {
+    if (!gtrid.isEmpty() && (isEnding() || !isDemarcatedByJta())) {
+      return deadline.timeRemaining(NANOSECONDS) + commitTimeout.toNanos();
+    }
+    return isSuspended() && !owner.isAlive() ? 0 : grace.timeRemaining(NANOSECONDS);
   }
 
   public boolean hasEnded() {
     return phase.compareTo(Phase.COMMITTED) >= 0;
   }
 
-  boolean isEnding() {
+  private boolean isEnding() {
     return endedBy.get() != null;
   }
 
@@ -310,7 +356,7 @@ public abstract class Unit {
   }
 
   private void beforeCompletion() {
-    Unit outer = Scope.swap(this);
+    Unit outer = swap(this);
     try {
       for (Callbacks.Callback next; !cannotCommit() && (next = callbacks.next()) != null;) {
         next.beforeCompletion().run();
@@ -319,7 +365,7 @@ public abstract class Unit {
       fail(e);
     } finally {
       if (outer != this) {
-        Scope.swap(outer);
+        swap(outer);
       }
     }
   }
@@ -328,7 +374,7 @@ public abstract class Unit {
   private void end(Runnable way) {
     ending.lock();
     boolean interrupted = Thread.interrupted();
-    endedFromInside = Scope.current() == this;
+    endedFromInside = current() == this;
     try {
       cluster.background.onPlatformThread(() -> {
         try {
@@ -345,8 +391,8 @@ public abstract class Unit {
       cluster.openUnits.remove(this);
       phase = finalPhase();
       ending.unlock();
-      if (Scope.current() == this) {
-        Scope.swap(null);
+      if (current() == this) {
+        swap(null);
       }
       if (interrupted) {
         Thread.currentThread().interrupt();
