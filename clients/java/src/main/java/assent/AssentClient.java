@@ -4,7 +4,6 @@ import assent.internal.transaction.Batch;
 import assent.internal.transaction.Bodies;
 import assent.internal.transaction.Cluster;
 import assent.internal.transaction.JoinUnit;
-import assent.internal.transaction.LeasedLock;
 import assent.internal.transaction.Queries;
 import assent.internal.transaction.RootUnit;
 import assent.internal.transaction.SnapshotUnit;
@@ -132,7 +131,7 @@ public final class AssentClient implements AutoCloseable {
       TransactionContext.parse(context);
       return call(TransactionOptions.DEFAULT.retryFor(Duration.ZERO), work);
     }
-    return Bodies.join(new JoinUnit(cluster, context, options), work);
+    return Bodies.join(cluster, new JoinUnit(cluster, context, options), work);
   }
 
   /** The calling thread's transaction, whether JTA, {@link #run} or {@link #join} began it. */
@@ -151,7 +150,7 @@ public final class AssentClient implements AutoCloseable {
    * @throws LockNotAvailableException if the wait timed out
    */
   public NamedLock lock(LockRequest request) {
-    return LeasedLock.acquire(cluster, request);
+    return cluster.lock(request);
   }
 
   /**

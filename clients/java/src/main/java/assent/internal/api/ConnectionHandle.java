@@ -101,7 +101,7 @@ public final class ConnectionHandle extends Handle<Connection> {
   }
 
   private static void checkClient(Unit unit, Cluster cluster, String resource) throws SQLException {
-    if (unit.cluster() != cluster) {
+    if (!cluster.owns(unit)) {
       throw refuse(unit, resource + ": its DataSource belongs to another AssentClient than "
           + unit + ": create both from one client");
     }

@@ -59,7 +59,7 @@ final class EntityManagerGuard implements MethodInterceptor {
     if (commitsLater ? source != null && source.isWrapperFor(AssentDataSource.class)
         : Boolean.FALSE.equals(JtaContext.property(entityManager, "joinedToTransaction"))) {
       refuseChanges(entityManager, unit);
-    } else if (!commitsLater && unit.cluster().wraps(source)) {
+    } else if (!commitsLater && unit.clientWraps(source)) {
       throw refusal("uses the pool inside an AssentDataSource", unit,
           "give it the AssentDataSource, for example by making that the @Primary bean");
     }

@@ -46,7 +46,7 @@ final class PrimaryPoolGuard implements Unit.Listener {
 
   @Override
   public void entered(Unit unit) {
-    if (unit.cluster().wraps(primary) && !(unit instanceof SnapshotUnit)
+    if (unit.clientWraps(primary) && !(unit instanceof SnapshotUnit)
         && !TransactionSynchronizationManager.hasResource(primary)) {
       TransactionSynchronizationManager.bindResource(primary, new Refusal());
     }

@@ -115,14 +115,14 @@ final class AgentBranch {
 
   private List<BranchServiceOuterClass.Statement> encode(List<Sql> statements, boolean keepOnError)
       throws CallFailure {
-    if (!unit.cluster.kinds.containsKey(resource)
+    if (unit.shared.kinds.known(resource) == null
         && statements.stream().anyMatch(statement -> !statement.parameters().isEmpty())) {
       if (agent == null) {
         send(List.of(), false);
       }
-      Queries.learnKind(unit.cluster, unit.gtrid, resource);
+      unit.shared.kinds.learn(unit.gtrid, resource);
     }
-    boolean postgresql = "postgresql".equals(unit.cluster.kinds.get(resource));
+    boolean postgresql = "postgresql".equals(unit.shared.kinds.known(resource));
     return statements.stream().map(one -> Parameters.encode(one, postgresql, keepOnError)).toList();
   }
 
@@ -139,7 +139,7 @@ final class AgentBranch {
 
   private List<Rows> send(List<BranchServiceOuterClass.Statement> statements, boolean prepare)
       throws CallFailure {
-    Agents agents = unit.cluster.agents;
+    Agents agents = unit.shared.agents;
     if (agent != null) {
       ExecuteReply reply =
           agents.call(agent, Verb.EXECUTE, request(statements, prepare), unit.deadline);

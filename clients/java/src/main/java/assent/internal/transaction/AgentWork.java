@@ -58,9 +58,9 @@ final class AgentWork {
   }
 
   private AgentBranch create(String resource, BranchOptions options) {
-    if (unit.cluster.isInTestMode()) {
+    if (unit.shared.testMode) {
       throw new InvalidRequestException(
-          resource + ": a statement through an agent: " + Cluster.NOT_IN_TEST_MODE);
+          resource + ": a statement through an agent: " + Shared.NOT_IN_TEST_MODE);
     }
     if (unit.own.used().stream().anyMatch(branch -> branch.resource().equals(resource))) {
       throw new InvalidRequestException(resource + " uses a JDBC connection in this transaction, "

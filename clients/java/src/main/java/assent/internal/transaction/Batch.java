@@ -36,7 +36,7 @@ public final class Batch implements Admission.Activity {
   private static final int BYTES_MAX = 1 << 20;
   private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(60);
 
-  private final Cluster cluster;
+  private final Shared shared;
   private final Settings options;
   private final List<BatchStatement> statements;
   /** The error of an attempt that may have committed, or may still do so. */
@@ -44,14 +44,14 @@ public final class Batch implements Admission.Activity {
 
   public Batch(Cluster cluster, Settings options, List<BatchStatement> statements) {
     Checks.count("the batch", Checks.present("statements", statements).size(), 1, 100);
-    this.cluster = cluster;
+    this.shared = cluster.shared;
     this.options = options;
     this.statements = statements.stream().map(one -> Checks.present("a statement", one)).toList();
   }
 
   public BatchResult run() {
     Bodies.refuseNesting();
-    cluster.admission.enter(this);
+    shared.admission.enter(this);
     try {
       return retry();
     } catch (AlreadyCommittedException | HeuristicException e) {
@@ -64,7 +64,7 @@ public final class Batch implements Admission.Activity {
           + (options.key().isEmpty() ? "check the data before you repeat it, or give it a key"
               : "repeat it with the same key"), "");
     } finally {
-      cluster.admission.leave(this);
+      shared.admission.leave(this);
     }
   }
 
@@ -101,7 +101,7 @@ public final class Batch implements Admission.Activity {
     for (BatchStatement statement : statements) {
       Sql sql = statement.sql();
       BranchServiceOuterClass.Statement encoded = Parameters.encode(sql, !sql.parameters().isEmpty()
-          && Queries.kindOf(cluster, statement.resource()).equals("postgresql"), false);
+          && shared.kinds.of(statement.resource()).equals("postgresql"), false);
       BatchServiceOuterClass.BatchStatement.Builder wire = request.addStatementsBuilder()
           .setResource(statement.resource()).setSql(encoded.getSql())
           .addAllParameters(encoded.getParametersList());
@@ -118,12 +118,12 @@ public final class Batch implements Admission.Activity {
           + " bytes, and the limit is " + BYTES_MAX + ": use AssentClient.run");
     }
     try {
-      return cluster.coordinators.call(new Trace(options.traceparent()).on(Verb.BATCH), null)
+      return shared.coordinators.call(new Trace(options.traceparent()).on(Verb.BATCH), null)
           .waitingUpTo(options.timeout().isZero() ? DEFAULT_TIMEOUT : options.timeout())
           .unless(failure -> {
             note(failure);
             return !mayRepeat();
-          }).send(request, cluster.timeouts.begin());
+          }).send(request, shared.timeouts.begin());
     } catch (CallFailure failure) {
       note(failure);
       throw Failures.notStarted(failure, "");
@@ -142,7 +142,7 @@ public final class Batch implements Admission.Activity {
       throw Failures.alreadyCommitted(gtrid, options.key());
     }
     Result result = Replies.of(gtrid, decision(reply));
-    Verdict.requireCommitted(result, null, () -> Confirmation.heuristic(cluster, result));
+    Verdict.requireCommitted(result, null, () -> Confirmation.heuristic(shared, result));
     return new BatchResult(result, reply.getResultsList().stream().map(RowReader::read).toList());
   }
 
@@ -159,9 +159,9 @@ public final class Batch implements Admission.Activity {
     }
     String gtrid = reply.getGtrid();
     try { // The statements have succeeded, and the leader has changed.
-      return cluster.coordinators.call(Verb.COMMIT, Routes.groupOf(gtrid))
+      return shared.coordinators.call(Verb.COMMIT, Routes.groupOf(gtrid))
           .until(answer -> Replies.isSettled(answer.getOutcome()))
-          .send(CommitRequest.newBuilder().setGtrid(gtrid).build(), cluster.timeouts.commit());
+          .send(CommitRequest.newBuilder().setGtrid(gtrid).build(), shared.timeouts.commit());
     } catch (CallFailure failure) {
       throw Failures.unknown(gtrid, failure.getMessage());
     }

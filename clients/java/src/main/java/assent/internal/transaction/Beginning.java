@@ -25,7 +25,7 @@ import java.util.List;
 
 /** Obtains a transaction: from Begin, or from an earlier Commit that has begun it ahead. */
 final class Beginning {
-  private final Cluster cluster;
+  private final Shared shared;
   private final BeginRequest request;
   /** Equal for interchangeable requests; null if it can't be begun ahead. */
   private final List<Object> kind;
@@ -34,7 +34,7 @@ final class Beginning {
   private boolean wantsNext;
 
   Beginning(RootUnit unit, List<OwnBranch> own, boolean onePhase) {
-    cluster = unit.cluster;
+    shared = unit.shared;
     promotes = unit.isLocalFirst();
     Settings options = unit.options;
     TransactionIsolation isolation = unit.isolation();
@@ -43,7 +43,7 @@ final class Beginning {
         : Deadlines.millis(options.timeout());
     BeginRequest.Builder builder = BeginRequest.newBuilder().setLabel(options.label())
         .setTimeoutMs(timeoutMs).setClientKey(options.key())
-        .setClient(cluster.liveness.clientId()).setOnePhase(onePhase).setIsolation(isolation)
+        .setClient(shared.liveness.clientId()).setOnePhase(onePhase).setIsolation(isolation)
         .setProtocol(options.wireProtocol());
     List<Object> traits = new ArrayList<>(List.of(options.label(), options.timeout(),
         options.protocol(), options.resources(), isolation, onePhase));
@@ -72,25 +72,25 @@ final class Beginning {
   }
 
   BeginReply obtain() {
-    BegunAhead ahead = cluster.coordinators.ahead();
+    BegunAhead ahead = shared.coordinators.ahead();
     BeginReply reply = kind == null ? null : ahead.take(kind);
     wantsNext = reply != null || kind != null && ahead.recurs(kind);
     if (reply == null) {
       reply = call();
       reply.getBranchesList().stream().filter(branch -> !branch.getKind().isEmpty())
-          .forEach(branch -> cluster.kinds.put(branch.getResource(), branch.getKind()));
+          .forEach(branch -> shared.kinds.put(branch.getResource(), branch.getKind()));
     }
-    cluster.liveness.attend(cluster.coordinators.leaderOf(reply.getGtrid()));
+    shared.liveness.attend(shared.coordinators.leaderOf(reply.getGtrid()));
     return reply;
   }
 
   private BeginReply call() {
     BeginReply reply;
     try {
-      PromotionGate.Call<BeginReply> begin = retryFor -> cluster.coordinators
+      PromotionGate.Call<BeginReply> begin = retryFor -> shared.coordinators
           .call(trace.on(Verb.BEGIN), isSnapshot() ? Routes.FIRST_GROUP : null)
           .send(request, retryFor);
-      reply = promotes ? cluster.promotions.pass(begin) : begin.send(cluster.timeouts.begin());
+      reply = promotes ? shared.promotions.pass(begin) : begin.send(shared.timeouts.begin());
     } catch (CallFailure failure) {
       if (isSnapshot() && failure.code() == Status.Code.FAILED_PRECONDITION) {
         throw new UnavailableException(failure.getMessage(), "", true);
@@ -118,7 +118,7 @@ final class Beginning {
 
   /** Adds the next Begin to a Commit, at most once: each attempt would begin another. */
   void askForNext(CommitRequest.Builder commit) {
-    if (wantsNext && cluster.coordinators.hasTurn(commit.getGtrid())) {
+    if (wantsNext && shared.coordinators.hasTurn(commit.getGtrid())) {
       commit.setNext(request);
     }
     wantsNext = false;
@@ -126,7 +126,7 @@ final class Beginning {
 
   void keepNext(CommitReply reply, long sentAt) {
     if (kind != null) {
-      cluster.coordinators.ahead()
+      shared.coordinators.ahead()
           .noteCommit(kind, sentAt, reply.hasNext() ? reply.getNext() : null);
     }
   }

@@ -30,11 +30,11 @@ public final class Bodies {
   /** Each attempt runs in a new unit. */
   public static <T, E extends Exception> Done<T> retry(Cluster cluster, Supplier<RootUnit> units,
       Work<T, E> work, Duration retryFor) throws E {
-    return cluster.admission.inBody(() -> repeat(units, work, retryFor));
+    return cluster.shared.admission.inBody(() -> repeat(cluster, units, work, retryFor));
   }
 
-  private static <T, E extends Exception> Done<T> repeat(Supplier<RootUnit> units, Work<T, E> work,
-      Duration retryFor) throws E {
+  private static <T, E extends Exception> Done<T> repeat(Cluster cluster, Supplier<RootUnit> units,
+      Work<T, E> work, Duration retryFor) throws E {
     Deadline giveUp = Deadlines.after(retryFor);
     Backoff backoff = new Backoff(PAUSE_MAX);
     while (true) {
@@ -46,7 +46,7 @@ public final class Bodies {
         refuseNesting();
       }
       try {
-        return new Done<>(runIn(unit, work), unit.result);
+        return new Done<>(runIn(cluster, unit, work), unit.result);
       } catch (Exception error) {
         if (unit.phase() != Unit.Phase.ABORTED || !isTransient(error, unit)
             || !backoff.pause(Duration.ZERO, giveUp, true)) {
@@ -56,11 +56,12 @@ public final class Bodies {
     }
   }
 
-  public static <E extends Exception> String join(JoinUnit unit, Work<String, E> work) throws E {
+  public static <E extends Exception> String join(Cluster cluster, JoinUnit unit,
+      Work<String, E> work) throws E {
     refuseNesting();
-    return unit.cluster.admission.inBody(() -> {
+    return cluster.shared.admission.inBody(() -> {
       Optional<String> earlier = unit.register();
-      return earlier.isPresent() ? earlier.get() : runIn(unit, tx -> {
+      return earlier.isPresent() ? earlier.get() : runIn(cluster, unit, tx -> {
         String value = work.call(tx);
         unit.setResult(value);
         return value;
@@ -92,11 +93,12 @@ public final class Bodies {
     }
   }
 
-  private static <T, E extends Exception> T runIn(Unit unit, Work<T, E> work) throws E {
+  private static <T, E extends Exception> T runIn(Cluster cluster, Unit unit, Work<T, E> work)
+      throws E {
     Unit outer = Unit.current();
     try {
       Boundary.Begun begun =
-          (unit instanceof SnapshotUnit ? Boundary.DIRECT : unit.cluster.boundary).begin(unit);
+          (unit instanceof SnapshotUnit ? Boundary.DIRECT : cluster.boundary).begin(unit);
       T value;
       try {
         value = work.call(unit.transaction());

@@ -20,14 +20,14 @@ import java.util.stream.Collectors;
 /** After COMMITTED: reports the branches that this process has committed, and awaits the others. */
 final class Confirmation {
   private final RootUnit unit;
-  private final Cluster cluster;
+  private final Shared shared;
   private final Result decided;
   private final Set<String> committed = new HashSet<>();
   private final Set<String> missing = new HashSet<>();
 
   Confirmation(RootUnit unit, Result decided) {
     this.unit = unit;
-    this.cluster = unit.cluster;
+    this.shared = unit.shared;
     this.decided = decided;
     for (OwnBranch branch : unit.own.all()) {
       if (branch.finish() == OwnBranch.Finish.COMMITTED) {
@@ -40,12 +40,12 @@ final class Confirmation {
 
   Result await(Function<Set<String>, Result> commitAgain) {
     if (unit.locking || !missing.isEmpty()) { // Its named locks are held until the report arrives.
-      cluster.reports.report(decided.gtrid(), committed);
+      shared.reports.report(decided.gtrid(), committed);
     } else {
-      committed.forEach(gid -> cluster.reports.add(decided.gtrid(), gid));
+      committed.forEach(gid -> shared.reports.add(decided.gtrid(), gid));
     }
     if (!missing.isEmpty()) {
-      return withoutCommitted(verdict(cluster, decided, missing));
+      return withoutCommitted(verdict(shared, decided, missing));
     }
     Result known = withoutCommitted(decided);
     if (committed.isEmpty() || known.pending().isEmpty()
@@ -61,16 +61,16 @@ final class Confirmation {
   }
 
   /** Waits until the agents have checked the branches that this process's commit did not find. */
-  static Result verdict(Cluster cluster, Result decided, Set<String> missing) {
+  static Result verdict(Shared shared, Result decided, Set<String> missing) {
     return Verdict.await(decided, missing,
-        condition -> poll(cluster, decided.gtrid(), missing, condition));
+        condition -> poll(shared, decided.gtrid(), missing, condition));
   }
 
-  private static Optional<Result> poll(Cluster cluster, String gtrid, Set<String> missing,
+  private static Optional<Result> poll(Shared shared, String gtrid, Set<String> missing,
       Predicate<Result> condition) {
     try {
-      return Optional.of(Replies.of(gtrid, Queries.get(cluster, Verb.GET.ending(), gtrid, missing,
-          cluster.timeouts.commit(), reply -> condition.test(Replies.of(gtrid, reply)))));
+      return Optional.of(Replies.of(gtrid, shared.coordinators.get(Verb.GET.ending(), gtrid,
+          missing, shared.timeouts.commit(), reply -> condition.test(Replies.of(gtrid, reply)))));
     } catch (CallFailure failure) {
       Background.LOG.log(System.Logger.Level.INFO, failure.getMessage());
       return Optional.empty();
@@ -86,11 +86,11 @@ final class Confirmation {
   }
 
   /** The error for a heuristic outcome. It asks the coordinator for the state of each branch. */
-  static HeuristicException heuristic(Cluster cluster, Result result) {
+  static HeuristicException heuristic(Shared shared, Result result) {
     List<Branch> branches = List.of();
     try {
-      branches = Queries.get(cluster, Verb.GET.ending(), result.gtrid(),
-          cluster.timeouts.rollback(), reply -> !result.committed() || reply.getTransaction()
+      branches = shared.coordinators.get(Verb.GET.ending(), result.gtrid(),
+          shared.timeouts.rollback(), reply -> !result.committed() || reply.getTransaction()
               .getBranchesList().stream()
               .noneMatch(one -> one.getState() == BranchState.BRANCH_STATE_COMMITTING))
           .getTransaction().getBranchesList();

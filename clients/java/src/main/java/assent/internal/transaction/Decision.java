@@ -23,12 +23,12 @@ final class Decision {
    */
   final CompletableFuture<AwaitJoinReply> reply = new CompletableFuture<>();
   private final JoinUnit join;
-  private final Cluster cluster;
+  private final Shared shared;
   private final Deadline giveUp;
 
   Decision(JoinUnit join, Deadline giveUp) {
     this.join = join;
-    this.cluster = join.cluster;
+    this.shared = join.shared;
     this.giveUp = giveUp;
   }
 
@@ -39,9 +39,9 @@ final class Decision {
     Duration wait = Deadlines.left(giveUp.minimum(Deadlines.after(WAIT_MAX)));
     AwaitJoinRequest request = join.awaitRequest().setWaitMs(Deadlines.millis(wait)).build();
     try {
-      cluster.coordinators
-          .start(Verb.AWAIT_JOIN, Routes.groupOf(join.gtrid), request, wait, cluster.background)
-          .whenCompleteAsync((answer, failure) -> proceed(answer), cluster.background::startOrRun);
+      shared.coordinators
+          .start(Verb.AWAIT_JOIN, Routes.groupOf(join.gtrid), request, wait, shared.background)
+          .whenCompleteAsync((answer, failure) -> proceed(answer), shared.background::startOrRun);
     } catch (RuntimeException e) {
       reply.completeExceptionally(e);
     }
@@ -58,7 +58,7 @@ final class Decision {
       if (Replies.isSettled(known.getOutcome()) || giveUp.isExpired()) {
         reply.complete(known);
       } else {
-        CompletableFuture.delayedExecutor(PAUSE_MS, MILLISECONDS, cluster.background::startOrRun)
+        CompletableFuture.delayedExecutor(PAUSE_MS, MILLISECONDS, shared.background::startOrRun)
             .execute(this::ask);
       }
     } catch (CallFailure | RuntimeException e) {

@@ -20,14 +20,14 @@ import java.util.function.Predicate;
 
 /** The Commit and Rollback calls of the process that began a transaction. */
 final class Ending {
-  private final Cluster cluster;
+  private final Shared shared;
   private final Beginning beginning;
   private final BeginReply begun;
   private final Acknowledgement acknowledgement;
   private LocalCommit localCommit;
 
-  Ending(Cluster cluster, Beginning beginning, BeginReply begun, boolean waitApplied) {
-    this.cluster = cluster;
+  Ending(Shared shared, Beginning beginning, BeginReply begun, boolean waitApplied) {
+    this.shared = shared;
     this.beginning = beginning;
     this.begun = begun;
     acknowledgement = waitApplied ? Acknowledgement.ACKNOWLEDGEMENT_APPLIED
@@ -56,7 +56,7 @@ final class Ending {
   CommitReply commit(List<Ticket> tickets, Set<String> committed, Duration retryFor,
       Predicate<CommitReply> alsoFinal) throws CallFailure {
     String group = Routes.groupOf(gtrid());
-    List<Reports.Finished> finished = cluster.reports.take(group);
+    List<Reports.Finished> finished = shared.reports.take(group);
     CommitRequest.Builder request = CommitRequest.newBuilder().setGtrid(gtrid())
         .setAcknowledgement(acknowledgement).addAllTickets(tickets).addAllFinished(committed);
     for (Reports.Finished one : finished) {
@@ -69,7 +69,7 @@ final class Ending {
     }
     long sentAt = System.nanoTime();
     try {
-      return cluster.coordinators.call(Verb.COMMIT, group).until(reply -> {
+      return shared.coordinators.call(Verb.COMMIT, group).until(reply -> {
         beginning.keepNext(reply, sentAt);
         return Replies.isSettled(reply.getOutcome()) || alsoFinal.test(reply);
       }).sendEach(() -> {
@@ -77,13 +77,13 @@ final class Ending {
         return request.build();
       }, retryFor);
     } catch (CallFailure failure) {
-      cluster.reports.putBack(group, finished);
+      shared.reports.putBack(group, finished);
       throw failure;
     }
   }
 
   Result rollBack(Duration retryFor) throws CallFailure {
-    RollbackReply reply = cluster.coordinators.call(Verb.ROLLBACK, Routes.groupOf(gtrid()))
+    RollbackReply reply = shared.coordinators.call(Verb.ROLLBACK, Routes.groupOf(gtrid()))
         .until(answer -> Replies.isSettled(answer.getOutcome()))
         .send(RollbackRequest.newBuilder().setGtrid(gtrid()).setToken(begun.getToken())
             .setLocalCommit(localCommit).build(), retryFor);

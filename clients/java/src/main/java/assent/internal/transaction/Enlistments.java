@@ -204,7 +204,7 @@ public final class Enlistments {
 
   /** After Begin: promotes the local transaction, and meanwhile begins the branch that needs it. */
   void promote(List<OwnBranch> registered) {
-    unit.cluster.background.together(
+    unit.shared.background.together(
         registered.stream().filter(branch -> branch.isLocal() || branch == promoter).toList(),
         Enlistments::beginRegistered);
   }
@@ -259,31 +259,31 @@ public final class Enlistments {
   }
 
   void prepare() {
-    unit.cluster.background.together(usedBranches(), OwnBranch::prepare);
+    unit.shared.background.together(usedBranches(), OwnBranch::prepare);
   }
 
   /** Whether the last transaction with the same first statement used further connections. */
   boolean expectsMore() {
-    return start != null && unit.cluster.usage.usedSeveral(start);
+    return start != null && unit.shared.usage.usedSeveral(start);
   }
 
   /** After the work has succeeded. */
   void learnUsage() {
     if (start != null) {
-      unit.cluster.usage.learn(start, used().size() > 1);
+      unit.shared.usage.learn(start, used().size() > 1);
     }
   }
 
   void abandon() {
     seal();
     // At once, so that an unreachable database does not hold up the release of the others' locks.
-    unit.cluster.background.together(branches, OwnBranch::abandon);
+    unit.shared.background.together(branches, OwnBranch::abandon);
   }
 
   /** Ends the prepared branches as the coordinator has decided. */
   void apply(Result result) {
     if (result.committed() || result.aborted()) {
-      unit.cluster.background.together(branches.stream().filter(OwnBranch::isPrepared).toList(),
+      unit.shared.background.together(branches.stream().filter(OwnBranch::isPrepared).toList(),
           result.committed() ? OwnBranch::commit : OwnBranch::rollBack);
     }
     if (result.committed()) {

@@ -29,16 +29,19 @@ final class HeldJoin {
   /** Completes when the sessions are given back: with null if the outcome was not known. */
   final CompletableFuture<Result> ended = new CompletableFuture<>();
   private final JoinUnit join;
-  private final Cluster cluster;
+  private final Shared shared;
   private final List<OwnBranch> branches;
+  private final Runnable unreserve;
   private final Deadline yieldsAt = Deadlines.after(HELD_MIN);
   private final Deadline expires;
   private final Decision decision;
 
-  HeldJoin(JoinUnit join, List<OwnBranch> branches, Duration timeout) {
+  /** {@code unreserve} runs once, after the sessions are given back. */
+  HeldJoin(JoinUnit join, List<OwnBranch> branches, Duration timeout, Runnable unreserve) {
     this.join = join;
-    this.cluster = join.cluster;
+    this.shared = join.shared;
     this.branches = branches;
+    this.unreserve = unreserve;
     expires = Deadlines.after(timeout);
     decision = new Decision(join, expires);
     decision.reply.whenComplete((reply, failure) -> end(reply));
@@ -84,7 +87,7 @@ final class HeldJoin {
 
   private void giveBack(Consumer<OwnBranch> finish) {
     try {
-      cluster.background.together(branches, branch -> {
+      shared.background.together(branches, branch -> {
         try {
           finish.accept(branch);
         } finally {
@@ -92,7 +95,7 @@ final class HeldJoin {
         }
       });
     } finally {
-      cluster.heldJoins.unreserve(branches.size());
+      unreserve.run();
     }
     for (String gid : gids(OwnBranch.Finish.LEFT_TO_AGENT)) {
       Background.LOG.log(Level.WARNING,
@@ -102,8 +105,8 @@ final class HeldJoin {
 
   /** A commit that has failed may have had its effect, so its branch is not named as released. */
   private Result confirm(Result decided) {
-    cluster.reports.report(join.gtrid, gids(OwnBranch.Finish.COMMITTED));
-    return Confirmation.verdict(cluster, decided, gids(OwnBranch.Finish.BRANCH_MISSING));
+    shared.reports.report(join.gtrid, gids(OwnBranch.Finish.COMMITTED));
+    return Confirmation.verdict(shared, decided, gids(OwnBranch.Finish.BRANCH_MISSING));
   }
 
   private Set<String> gids(OwnBranch.Finish finish) {
@@ -113,7 +116,7 @@ final class HeldJoin {
 
   private Result logViolation(Result result) {
     if (result.heuristic()) {
-      Background.LOG.log(Level.ERROR, Confirmation.heuristic(cluster, result).getMessage());
+      Background.LOG.log(Level.ERROR, Confirmation.heuristic(shared, result).getMessage());
     }
     return result;
   }

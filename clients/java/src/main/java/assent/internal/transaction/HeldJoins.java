@@ -3,7 +3,6 @@ package assent.internal.transaction;
 import static java.util.concurrent.TimeUnit.NANOSECONDS;
 
 import assent.internal.branch.OwnBranch;
-import assent.internal.transport.Background;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
@@ -19,15 +18,15 @@ final class HeldJoins {
   private static final Duration FINISH_WAIT = Duration.ofSeconds(1);
   private static final Duration CHECK_INTERVAL = Duration.ofMillis(25);
 
-  private final Background background;
+  private final Shared shared;
   private final Semaphore sessions;
   private final Duration timeout;
   private final Set<HeldJoin> joins = ConcurrentHashMap.newKeySet();
   private final AtomicBoolean checking = new AtomicBoolean();
   private volatile boolean enabled;
 
-  HeldJoins(Background background, int sessionsMax, Duration timeout) {
-    this.background = background;
+  HeldJoins(Shared shared, int sessionsMax, Duration timeout) {
+    this.shared = shared;
     this.sessions = new Semaphore(sessionsMax);
     this.timeout = timeout;
     enabled = sessionsMax > 0;
@@ -55,7 +54,7 @@ final class HeldJoins {
 
   /** Takes over the reserved branches of a finished join. */
   HeldJoin hold(JoinUnit unit, List<OwnBranch> branches) {
-    HeldJoin join = new HeldJoin(unit, branches, timeout);
+    HeldJoin join = new HeldJoin(unit, branches, timeout, () -> unreserve(branches.size()));
     joins.add(join);
     join.ended.whenComplete((result, failure) -> joins.remove(join));
     if (enabled) {
@@ -69,13 +68,14 @@ final class HeldJoins {
 
   private void scheduleCheck() {
     if (!joins.isEmpty() && checking.compareAndSet(false, true)) {
-      background.later(CHECK_INTERVAL, this::releaseDue);
+      shared.background.later(CHECK_INTERVAL, this::releaseDue);
     }
   }
 
   private void releaseDue() {
     try {
-      joins.stream().filter(HeldJoin::isDue).forEach(join -> background.startOrRun(join::release));
+      joins.stream().filter(HeldJoin::isDue)
+          .forEach(join -> shared.background.startOrRun(join::release));
     } finally {
       checking.set(false);
       scheduleCheck();
@@ -86,7 +86,7 @@ final class HeldJoins {
   void stop(Duration wait) {
     enabled = false;
     awaitAll(wait);
-    background.together(List.copyOf(joins), HeldJoin::release);
+    shared.background.together(List.copyOf(joins), HeldJoin::release);
     awaitAll(FINISH_WAIT);
   }
 

@@ -24,12 +24,12 @@ public final class JoinOutcome {
       throw Failures.unknown(join.gtrid, "the coordinator has no record of it, as after a commit "
           + "without writes, and the join has used no connection");
     }
-    return isComplete(decided) ? decided : pollApplied(join.cluster, decided);
+    return isComplete(decided) ? decided : pollApplied(join.shared, decided);
   }
 
   private static Result awaitDecision(JoinUnit join) {
     Deadline giveUp =
-        Deadlines.after(Deadlines.left(join.deadline).plus(join.cluster.timeouts.commit()));
+        Deadlines.after(Deadlines.left(join.deadline).plus(join.shared.timeouts.commit()));
     Decision decision = new Decision(join, giveUp);
     decision.ask();
     try {
@@ -46,18 +46,18 @@ public final class JoinOutcome {
   /** For a leader without AwaitJoin. */
   private static Result pollDecision(JoinUnit join, Deadline giveUp) {
     try {
-      return Replies.of(join.gtrid, Queries.get(join.cluster, Verb.GET, join.gtrid,
+      return Replies.of(join.gtrid, join.shared.coordinators.get(Verb.GET, join.gtrid,
           Deadlines.left(giveUp), reply -> Replies.isSettled(reply.getTransaction().getOutcome())));
     } catch (CallFailure failure) {
       throw Failures.unknown(join.gtrid, failure.getMessage());
     }
   }
 
-  private static Result pollApplied(Cluster cluster, Result decided) {
+  private static Result pollApplied(Shared shared, Result decided) {
     String gtrid = decided.gtrid();
     try {
-      Result later = Replies.of(gtrid, Queries.get(cluster, Verb.GET, gtrid,
-          cluster.timeouts.commit(), reply -> isComplete(Replies.of(gtrid, reply))));
+      Result later = Replies.of(gtrid, shared.coordinators.get(Verb.GET, gtrid,
+          shared.timeouts.commit(), reply -> isComplete(Replies.of(gtrid, reply))));
       return later.committed() ? later : decided;
     } catch (CallFailure failure) {
       return decided;

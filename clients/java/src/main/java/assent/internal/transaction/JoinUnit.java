@@ -44,14 +44,16 @@ public final class JoinUnit extends Unit {
   private static final int RESULT_BYTES_MAX = 1 << 20;
   private static final Duration PAUSE_MAX = Duration.ofMillis(500);
 
+  private final HeldJoins heldJoins;
   private final JoinOptions options;
   private final String joinId = UUID.randomUUID().toString();
   private ByteString stored = ByteString.EMPTY;
   private volatile HeldJoin held; // Null unless it holds sessions after its end.
 
   public JoinUnit(Cluster cluster, String context, JoinOptions options) {
-    super(cluster);
+    super(cluster.shared, cluster.openUnits, cluster.scopeListeners);
     TransactionContext received = TransactionContext.parse(context);
+    this.heldJoins = cluster.heldJoins;
     this.options = options;
     gtrid = received.gtrid();
     token = received.token();
@@ -75,11 +77,11 @@ public final class JoinUnit extends Unit {
     StartJoinRequest request = StartJoinRequest.newBuilder().setGtrid(gtrid).setToken(token)
         .setJoinId(joinId).setKey(options.key()).setFingerprint(options.fingerprint())
         .setLabel(options.label()).build();
-    Deadline giveUp = Deadlines.after(cluster.timeouts.work());
+    Deadline giveUp = Deadlines.after(shared.timeouts.work());
     Backoff backoff = new Backoff(PAUSE_MAX);
     while (true) {
       try {
-        return call(Verb.START_JOIN).send(request, cluster.timeouts.begin());
+        return call(Verb.START_JOIN).send(request, shared.timeouts.begin());
       } catch (CallFailure failure) {
         if (failure.detail().getReason() == Reason.REASON_NOT_ACTIVE) {
           throw tooLate(failure.getMessage());
@@ -96,7 +98,7 @@ public final class JoinUnit extends Unit {
   private AssentException tooLate(String message) {
     try {
       Result known = Replies.of(gtrid,
-          Queries.get(cluster, Verb.GET, gtrid, cluster.timeouts.rollback(), reply -> true));
+          shared.coordinators.get(Verb.GET, gtrid, shared.timeouts.rollback(), reply -> true));
       if (known.aborted()) {
         return Failures.aborted(known, null);
       }
@@ -107,7 +109,7 @@ public final class JoinUnit extends Unit {
   }
 
   <Q extends Message, R extends Message> Coordinators.Call<Q, R> call(Verb<Q, R> verb) {
-    return cluster.coordinators.call(verb, Routes.groupOf(gtrid));
+    return shared.coordinators.call(verb, Routes.groupOf(gtrid));
   }
 
   void setResult(String value) {
@@ -129,7 +131,7 @@ public final class JoinUnit extends Unit {
 
   @Override
   Finisher finisherOf(OwnBranch branch) {
-    return cluster.heldJoins.isEnabled() && own.lent().contains(branch) ? Finisher.FINISHER_APP
+    return heldJoins.isEnabled() && own.lent().contains(branch) ? Finisher.FINISHER_APP
         : Finisher.FINISHER_AGENT;
   }
 
@@ -139,7 +141,7 @@ public final class JoinUnit extends Unit {
     List<OwnBranch> kept = new ArrayList<>();
     try {
       for (OwnBranch branch : own.lent()) {
-        if (branch.isPrepared() && cluster.heldJoins.reserve(branch)) {
+        if (branch.isPrepared() && heldJoins.reserve(branch)) {
           kept.add(branch);
           Optional.ofNullable(branch.ticket()).ifPresent(request::addTickets);
         } else if (branch.isPrepared()) {
@@ -151,13 +153,13 @@ public final class JoinUnit extends Unit {
       finishJoin(request);
     } catch (RuntimeException | Error e) {
       own.handOver(List.of());
-      cluster.heldJoins.unreserve(kept.size());
+      heldJoins.unreserve(kept.size());
       if (result != null && result.aborted()) {
         own.apply(result);
       }
       throw e;
     }
-    held = kept.isEmpty() ? null : cluster.heldJoins.hold(this, kept);
+    held = kept.isEmpty() ? null : heldJoins.hold(this, kept);
   }
 
   /** Throws unless the join counts. */
@@ -165,7 +167,7 @@ public final class JoinUnit extends Unit {
     boolean dropped = stored.size() > RESULT_BYTES_MAX;
     try {
       sendFinish(request.setResult(dropped ? ByteString.EMPTY : stored).setResultDropped(dropped),
-          cluster.timeouts.commit());
+          shared.timeouts.commit());
     } catch (CallFailure failure) {
       sendRollback();
       if (result == null) {
@@ -185,7 +187,7 @@ public final class JoinUnit extends Unit {
   @Override
   void abort() {
     try {
-      sendFinish(finishRequest().setFailure(describeFailure()), cluster.timeouts.rollback());
+      sendFinish(finishRequest().setFailure(describeFailure()), shared.timeouts.rollback());
     } catch (CallFailure failure) {
       Background.LOG.log(System.Logger.Level.WARNING,
           this + ": the rollback was not confirmed: " + failure.getMessage());
@@ -228,7 +230,7 @@ public final class JoinUnit extends Unit {
 
   /** Whether its leader is known to remember a commit without writes, which is not logged. */
   public boolean learnsOfEveryCommit() {
-    return cluster.coordinators.leaderSupportsHeldJoins(gtrid);
+    return shared.coordinators.leaderSupportsHeldJoins(gtrid);
   }
 
   private void sendFinish(FinishJoinRequest.Builder request, Duration retryFor) throws CallFailure {
@@ -242,7 +244,7 @@ public final class JoinUnit extends Unit {
     try {
       RollbackReply reply = call(Verb.ROLLBACK)
           .until(answer -> Replies.isSettled(answer.getOutcome()))
-          .send(rollbackRequest().build(), cluster.timeouts.rollback());
+          .send(rollbackRequest().build(), shared.timeouts.rollback());
       noteRollback(Replies.of(gtrid, reply.getOutcome(), reply.getAbort()));
     } catch (CallFailure failure) {
       Background.LOG.log(System.Logger.Level.WARNING,

@@ -32,8 +32,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
  * A named lock outside a transaction. Each has a lease of its own, so that other locks can't keep
  * alive one whose release has failed.
  */
-public final class LeasedLock implements NamedLock {
-  private final Cluster cluster;
+final class LeasedLock implements NamedLock {
+  private final Shared shared;
   private final String name;
   private final LockOwner owner =
       LockOwner.newBuilder().setClient(Liveness.newId()).setNumber(1).build();
@@ -42,22 +42,22 @@ public final class LeasedLock implements NamedLock {
   private volatile String renewalFailure = "";
   private long token;
 
-  private LeasedLock(Cluster cluster, String name) {
-    this.cluster = cluster;
+  private LeasedLock(Shared shared, String name) {
+    this.shared = shared;
     this.name = name;
   }
 
   /** Requests a lock for a client or a transaction. */
-  static AcquireLockReply request(Cluster cluster, LockRequest lock, LockOwner owner,
+  static AcquireLockReply request(Shared shared, LockRequest lock, LockOwner owner,
       String transactionToken) {
     AcquireLockReply reply;
     try {
-      reply = cluster.coordinators.call(Verb.ACQUIRE_LOCK, Routes.FIRST_GROUP)
+      reply = shared.coordinators.call(Verb.ACQUIRE_LOCK, Routes.FIRST_GROUP)
           .waitingUpTo(lock.maxWait()).send(AcquireLockRequest.newBuilder().setName(lock.name())
               .setOwner(owner).setShared(lock.shared()).setLabel(lock.label())
               .setWaitMs(Deadlines.millis(lock.maxWait())).setTransactionToken(transactionToken)
               .setConfirmsGrant(owner.getGtrid().isEmpty())
-              .build(), lock.maxWait().plus(cluster.timeouts.begin()));
+              .build(), lock.maxWait().plus(shared.timeouts.begin()));
     } catch (CallFailure failure) {
       if (failure.denied() && !owner.getGtrid().isEmpty()) {
         throw Failures.deniedWork(failure, owner.getGtrid(), "");
@@ -82,9 +82,8 @@ public final class LeasedLock implements NamedLock {
         : owner.getGtrid();
   }
 
-  public static NamedLock acquire(Cluster cluster, LockRequest request) {
-    cluster.checkOpen();
-    LeasedLock lock = new LeasedLock(cluster, request.name());
+  static NamedLock acquire(Shared shared, LockRequest request) {
+    LeasedLock lock = new LeasedLock(shared, request.name());
     try {
       lock.obtain(request);
       return lock;
@@ -113,14 +112,14 @@ public final class LeasedLock implements NamedLock {
   private Duration requestFor(LockRequest lock, Duration wait) {
     Deadline sent = Deadlines.after(Duration.ZERO);
     AcquireLockReply reply =
-        request(cluster, new LockRequest(name, lock.shared(), wait, lock.label()), owner, "");
+        request(shared, new LockRequest(name, lock.shared(), wait, lock.label()), owner, "");
     token = reply.getToken();
     expires = sent.offset(reply.getLeaseMs(), MILLISECONDS);
     return Duration.ofMillis(reply.getLeaseMs());
   }
 
   private void keep(Duration interval) {
-    cluster.background.later(
+    shared.background.later(
         Collections.min(List.of(interval, Deadlines.left(expires).dividedBy(4))), () -> {
           if (held()) {
             Deadline renewed = renew(Deadlines.left(expires));
@@ -136,7 +135,7 @@ public final class LeasedLock implements NamedLock {
   private Deadline renew(Duration retryFor) {
     Deadline sent = Deadlines.after(Duration.ZERO);
     try {
-      return sent.offset(cluster.coordinators.call(Verb.RENEW_LEASE, Routes.FIRST_GROUP)
+      return sent.offset(shared.coordinators.call(Verb.RENEW_LEASE, Routes.FIRST_GROUP)
           .send(RenewLeaseRequest.newBuilder().setClient(owner.getClient()).build(), retryFor)
           .getLeaseMs(), MILLISECONDS);
     } catch (CallFailure failure) {
@@ -169,9 +168,9 @@ public final class LeasedLock implements NamedLock {
       return false;
     }
     try {
-      cluster.coordinators.call(Verb.RELEASE_LOCK, Routes.FIRST_GROUP).send(
+      shared.coordinators.call(Verb.RELEASE_LOCK, Routes.FIRST_GROUP).send(
           ReleaseLockRequest.newBuilder().setName(name).setOwner(owner).build(),
-          cluster.timeouts.rollback());
+          shared.timeouts.rollback());
     } catch (CallFailure failure) {
       Background.LOG.log(System.Logger.Level.WARNING, "lock '" + Checks.shown(name, 256)
           + "' stays held until its lease expires: " + failure.getMessage());

@@ -20,15 +20,15 @@ import java.util.Set;
 
 /** The application's rules of one-phase commit (docs/internals/protocols.md 5.6). */
 final class OnePhaseCommit {
-  private final Cluster cluster;
+  private final Shared shared;
   private final Ending calls;
   private final OwnBranch writer;
   private final List<Ticket> tickets;
   private Result refused;
   private AbortedException failure;
 
-  OnePhaseCommit(Cluster cluster, Ending calls, OwnBranch writer, List<Ticket> tickets) {
-    this.cluster = cluster;
+  OnePhaseCommit(Shared shared, Ending calls, OwnBranch writer, List<Ticket> tickets) {
+    this.shared = shared;
     this.calls = calls;
     this.writer = writer;
     this.tickets = tickets;
@@ -44,7 +44,7 @@ final class OnePhaseCommit {
     CommitReply reply;
     try {
       calls.setLocalCommit(LocalCommit.LOCAL_COMMIT_WANTED);
-      reply = calls.commit(tickets, Set.of(), cluster.timeouts.commit(),
+      reply = calls.commit(tickets, Set.of(), shared.timeouts.commit(),
           answer -> answer.getOnePhase() == OnePhase.ONE_PHASE_GRANTED
               || answer.getOnePhase() == OnePhase.ONE_PHASE_DECLINED);
     } catch (CallFailure failed) {
@@ -68,7 +68,7 @@ final class OnePhaseCommit {
     calls.setLocalCommit(LocalCommit.LOCAL_COMMIT_SENT);
     failure = writer.commitLocally();
     if (failure == null) {
-      cluster.reports.add(gtrid, writer.gid());
+      shared.reports.add(gtrid, writer.gid());
       return new Result(gtrid, Outcome.COMMITTED, true, List.of(), Replies.NO_ABORT, false);
     }
     if (!DatabaseErrors.has(Condition.COMMIT_REJECTED, Phase.COMMIT, failure)) {
@@ -76,7 +76,7 @@ final class OnePhaseCommit {
     }
     calls.setLocalCommit(LocalCommit.LOCAL_COMMIT_NEVER);
     try {
-      calls.rollBack(cluster.timeouts.rollback());
+      calls.rollBack(shared.timeouts.rollback());
     } catch (CallFailure failed) {
       Background.LOG.log(System.Logger.Level.INFO, "the agent will find the rollback", failed);
     }
@@ -86,7 +86,7 @@ final class OnePhaseCommit {
   private Result inquire(String gtrid) {
     CommitReply reply;
     try {
-      reply = calls.commit(tickets, Set.of(), cluster.timeouts.commit(),
+      reply = calls.commit(tickets, Set.of(), shared.timeouts.commit(),
           answer -> answer.getOnePhase() == OnePhase.ONE_PHASE_UNPROVABLE);
     } catch (CallFailure failed) {
       throw Failures.unknown(gtrid, failure.getMessage() + "; " + failed.getMessage());

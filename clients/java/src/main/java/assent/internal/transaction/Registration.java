@@ -28,7 +28,7 @@ final class Registration {
       finisher = unit.joinId().isEmpty() ? finisher : Finisher.FINISHER_AGENT;
       registered = atAgent(unit, branch, finisher);
     }
-    unit.cluster.kinds.put(branch.resource(), registered.getKind());
+    unit.shared.kinds.put(branch.resource(), registered.getKind());
     branch.register(registered.getGid(), registered.getKind(), registered.getStatements());
     return finisher;
   }
@@ -39,9 +39,9 @@ final class Registration {
         .setToken(unit.token).setJoinId(unit.joinId()).setOpenId(UUID.randomUUID().toString())
         .setBranch(BranchRequest.newBuilder().setResource(branch.resource())
             .setAppHeld(branch.describe(finisher, finisher == Finisher.FINISHER_APP))).build();
-    Deadline giveUp = unit.deadline.minimum(Deadlines.after(unit.cluster.timeouts.work()));
+    Deadline giveUp = unit.deadline.minimum(Deadlines.after(unit.shared.timeouts.work()));
     try {
-      return unit.cluster.coordinators.call(Verb.ADD_BRANCH, Routes.groupOf(unit.gtrid))
+      return unit.shared.coordinators.call(Verb.ADD_BRANCH, Routes.groupOf(unit.gtrid))
           .answeredBy(unit.deadline).send(request, Deadlines.left(giveUp)).getBranch();
     } catch (CallFailure failure) {
       if (failure.code() == Status.Code.UNIMPLEMENTED
@@ -54,7 +54,7 @@ final class Registration {
 
   private static RegisteredBranch atAgent(Unit unit, OwnBranch branch, Finisher finisher) {
     try {
-      EnlistReply reply = unit.cluster.agents.first(unit.gtrid, branch.resource(), Verb.ENLIST,
+      EnlistReply reply = unit.shared.agents.first(unit.gtrid, branch.resource(), Verb.ENLIST,
           EnlistRequest.newBuilder().setGtrid(unit.gtrid).setToken(unit.token)
               .setResource(branch.resource()).setOpenId(UUID.randomUUID().toString())
               .setAppHeld(branch.describe(finisher, false)).build(), unit.deadline).reply();

@@ -40,7 +40,7 @@ public class RootUnit extends Unit {
 
   /** The connections of {@code sources} are borrowed before the work starts. */
   public RootUnit(Cluster cluster, Settings options, List<ConnectionSource> sources) {
-    super(cluster);
+    super(cluster.shared, cluster.openUnits, cluster.scopeListeners);
     this.options = options;
     this.sources = sources;
     if (!options.timeout().isZero()) {
@@ -71,7 +71,7 @@ public class RootUnit extends Unit {
 
   @Override
   public boolean isLocalFirst() {
-    return cluster.localFirst && options.key().isEmpty() && options.resources().isEmpty()
+    return shared.localFirst && options.key().isEmpty() && options.resources().isEmpty()
         && !options.serializable() && options.protocol() != CommitProtocol.THREE_PHASE;
   }
 
@@ -115,7 +115,7 @@ public class RootUnit extends Unit {
     traceparent = beginning.traceparent();
     deadline = deadline.minimum(Deadline.after(reply.getRemainingMs(), MILLISECONDS));
     gtrid = reply.getGtrid(); // After the deadline, which a closing client then relies on.
-    calls = new Ending(cluster, beginning, reply, options.waitApplied());
+    calls = new Ending(shared, beginning, reply, options.waitApplied());
     beginning.check(reply);
     int planned = options.resources().size();
     reply.getBranchesList().subList(0, planned).forEach(agentWork::noteRegistered);
@@ -139,7 +139,7 @@ public class RootUnit extends Unit {
     List<OwnBranch> used = own.used();
     if (calls.allowsOnePhase() && used.size() == 1 && agentWork.isEmpty() && !exported && !locking
         && used.get(0).checkForOnePhase()) {
-      OnePhaseCommit attempt = new OnePhaseCommit(cluster, calls, used.get(0), own.tickets());
+      OnePhaseCommit attempt = new OnePhaseCommit(shared, calls, used.get(0), own.tickets());
       if (attempt.ask()) {
         onePhase = attempt;
         return;
@@ -166,7 +166,7 @@ public class RootUnit extends Unit {
           : decided;
     }
     Verdict.requireCommitted(result, onePhase == null ? null : onePhase.failure(),
-        () -> Confirmation.heuristic(cluster, result));
+        () -> Confirmation.heuristic(shared, result));
   }
 
   /** Without a Begin it has at most one. */
@@ -195,7 +195,7 @@ public class RootUnit extends Unit {
   }
 
   Duration commitTimeout() {
-    return cluster.timeouts.commit();
+    return shared.timeouts.commit();
   }
 
   @Override
@@ -204,13 +204,13 @@ public class RootUnit extends Unit {
     if (calls != null) {
       boolean prepared = own.all().stream().anyMatch(OwnBranch::isPrepared);
       try {
-        reply = calls.rollBack(prepared ? cluster.timeouts.rollback() : LEAVING);
+        reply = calls.rollBack(prepared ? shared.timeouts.rollback() : LEAVING);
         own.apply(reply);
       } catch (CallFailure failure) { // No Commit was sent, so it ends at its deadline.
         if (options.key().isEmpty()) {
           leaveToDeadline(failure);
         } else {
-          cluster.background.later(Duration.ZERO, this::releaseKey);
+          shared.background.later(Duration.ZERO, this::releaseKey);
         }
       }
     }

@@ -28,7 +28,7 @@ public final class SnapshotUnit extends RootUnit {
 
   @Override
   void open() {
-    cluster.reports.sendOlderThan(Duration.ZERO); // Its barrier waits for unreported branches.
+    shared.reports.sendOlderThan(Duration.ZERO); // Its barrier waits for unreported branches.
     super.open();
   }
 
@@ -44,6 +44,6 @@ public final class SnapshotUnit extends RootUnit {
 
   @Override
   Duration commitTimeout() {
-    return cluster.timeouts.rollback();
+    return shared.timeouts.rollback();
   }
 }

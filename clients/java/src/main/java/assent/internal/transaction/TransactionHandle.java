@@ -69,7 +69,7 @@ record TransactionHandle(Unit unit) implements Transaction {
   @Override
   public long lock(LockRequest request) {
     unit.locking = true;
-    return begun(() -> LeasedLock.request(unit.cluster, request,
+    return begun(() -> LeasedLock.request(unit.shared, request,
         LockOwner.newBuilder().setGtrid(unit.gtrid).build(), unit.token).getToken());
   }
 

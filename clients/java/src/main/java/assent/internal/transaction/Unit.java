@@ -20,9 +20,12 @@ import assent.v1.TransactionServiceOuterClass.RollbackRequest;
 import io.grpc.Deadline;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.List;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.ReentrantLock;
+import javax.sql.DataSource;
 
 /**
  * A unit of work in one process: a transaction that it began, or a join. This class decides whether
@@ -43,7 +46,7 @@ public abstract class Unit implements Admission.Activity {
   /** It spans all clients, so that mixing two can be detected. */
   private static final ThreadLocal<Unit> CURRENT = new ThreadLocal<>();
 
-  final Cluster cluster;
+  final Shared shared;
   final Enlistments own = new Enlistments(this);
   final AgentWork agentWork = new AgentWork(this);
   volatile String gtrid = "";
@@ -58,6 +61,8 @@ public abstract class Unit implements Admission.Activity {
   /** It has requested a named lock. */
   volatile boolean locking;
 
+  private final Set<Unit> openUnits;
+  private final List<Listener> listeners;
   /** The number of threads that are associated with it. */
   private final AtomicInteger threads = new AtomicInteger();
   /** The thread that began it, or the last one that resumed it if JTA demarcates it. */
@@ -75,9 +80,12 @@ public abstract class Unit implements Admission.Activity {
   /** The thread that ends it was associated with it. */
   private boolean endedFromInside;
 
-  Unit(Cluster cluster) {
-    cluster.checkOpen();
-    this.cluster = cluster;
+  /** The unit is in {@code openUnits} from its begin until its end or its expiry. */
+  Unit(Shared shared, Set<Unit> openUnits, List<Listener> listeners) {
+    shared.admission.checkOpen();
+    this.shared = shared;
+    this.openUnits = openUnits;
+    this.listeners = listeners;
   }
 
   /** The calling thread's unit, or null. */
@@ -91,14 +99,14 @@ public abstract class Unit implements Admission.Activity {
     if (previous != unit) {
       if (previous != null) {
         previous.threads.decrementAndGet();
-        previous.cluster.scopeListeners.forEach(Listener::left);
+        previous.listeners.forEach(Listener::left);
       }
       if (unit != null) {
         unit.threads.incrementAndGet();
         if (unit.isDemarcatedByJta()) {
           unit.owner = Thread.currentThread();
         }
-        unit.cluster.scopeListeners.forEach(listener -> listener.entered(unit));
+        unit.listeners.forEach(listener -> listener.entered(unit));
       }
       CURRENT.set(unit);
     }
@@ -142,8 +150,8 @@ public abstract class Unit implements Admission.Activity {
 
   /** Opens the unit, and associates the thread with it. */
   public final void begin() {
-    cluster.admission.enter(this);
-    cluster.openUnits.add(this);
+    shared.admission.enter(this);
+    openUnits.add(this);
     swap(this);
     try {
       open();
@@ -179,8 +187,9 @@ public abstract class Unit implements Admission.Activity {
     return failure() != null;
   }
 
-  public Cluster cluster() {
-    return cluster;
+  /** Whether the pool is inside an AssentDataSource of this unit's client. */
+  public boolean clientWraps(DataSource pool) {
+    return shared.wrappedPools.contains(pool);
   }
 
   /** Whether JTA may commit it. */
@@ -329,7 +338,7 @@ public abstract class Unit implements Admission.Activity {
         if (!sealed) {
           fail(cause);
           abortOnce();
-          cluster.admission.leave(this);
+          shared.admission.leave(this);
         }
       } finally {
         ending.unlock();
@@ -376,7 +385,7 @@ public abstract class Unit implements Admission.Activity {
     boolean interrupted = Thread.interrupted();
     endedFromInside = current() == this;
     try {
-      cluster.background.onPlatformThread(() -> {
+      shared.background.onPlatformThread(() -> {
         try {
           way.run();
         } finally {
@@ -388,7 +397,7 @@ public abstract class Unit implements Admission.Activity {
       own.throwIfEscaped(doom.get());
       throw e;
     } finally {
-      cluster.openUnits.remove(this);
+      openUnits.remove(this);
       phase = finalPhase();
       ending.unlock();
       if (current() == this) {
@@ -398,7 +407,7 @@ public abstract class Unit implements Admission.Activity {
         Thread.currentThread().interrupt();
       }
       callbacks.afterCompletion(phase);
-      cluster.admission.leave(this);
+      shared.admission.leave(this);
     }
     own.throwIfEscaped(doom.get());
   }

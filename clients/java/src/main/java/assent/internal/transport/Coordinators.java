@@ -8,6 +8,8 @@ import assent.internal.values.Checks;
 import assent.internal.values.Environment;
 import assent.v1.BatchServiceOuterClass.BatchReply;
 import assent.v1.TransactionServiceOuterClass.BeginReply;
+import assent.v1.TransactionServiceOuterClass.GetReply;
+import assent.v1.TransactionServiceOuterClass.GetRequest;
 import com.google.protobuf.Message;
 import io.grpc.Deadline;
 import io.grpc.Status;
@@ -67,6 +69,19 @@ public final class Coordinators implements AutoCloseable {
   /** A call to the leader of the group; for null, to any leader. */
   public <Q extends Message, R extends Message> Call<Q, R> call(Verb<Q, R> verb, String group) {
     return new Call<>(verb, group);
+  }
+
+  /** Repeats Get until a reply is settled. */
+  public GetReply get(Verb<GetRequest, GetReply> verb, String gtrid, Duration retryFor,
+      Predicate<GetReply> settled) throws CallFailure {
+    return get(verb, gtrid, Set.of(), retryFor, settled);
+  }
+
+  /** {@code missing} has the gids of the branches that this process's commit did not find. */
+  public GetReply get(Verb<GetRequest, GetReply> verb, String gtrid, Set<String> missing,
+      Duration retryFor, Predicate<GetReply> settled) throws CallFailure {
+    return call(verb, Routes.groupOf(gtrid)).until(settled)
+        .send(GetRequest.newBuilder().setGtrid(gtrid).addAllMissing(missing).build(), retryFor);
   }
 
   /**

@@ -1,0 +1,60 @@
+package assent.internal.transaction;
+
+import assent.ClientOptions;
+import assent.Timeouts;
+import assent.internal.transport.Agents;
+import assent.internal.transport.Background;
+import assent.internal.transport.Coordinators;
+import assent.internal.transport.Liveness;
+import assent.internal.transport.Reports;
+import java.util.Collections;
+import java.util.Set;
+import java.util.WeakHashMap;
+import java.util.function.BooleanSupplier;
+import javax.sql.DataSource;
+
+/** The connections, limits and caches that all transactions of one client use. */
+final class Shared {
+  static final String NOT_IN_TEST_MODE = "it needs a cluster, and the client is in test mode: "
+      + "use JDBC, or run this test with a cluster";
+
+  final Timeouts timeouts;
+  final boolean localFirst;
+  final boolean testMode;
+  final PromotionGate promotions;
+  final Coordinators coordinators;
+  final Agents agents;
+  final Reports reports;
+  final Liveness liveness;
+  final ResourceKinds kinds;
+  final Background background = new Background();
+  final UsageHistory usage = new UsageHistory();
+  final Admission admission = new Admission();
+  /** The pools inside the client's AssentDataSources. */
+  final Set<DataSource> wrappedPools =
+      Collections.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>()));
+
+  Shared(ClientOptions options, BooleanSupplier hasOpenUnits) {
+    timeouts = options.timeouts();
+    localFirst = options.localFirst();
+    testMode = options.testMode();
+    promotions = new PromotionGate(options.promotionTimeout());
+    coordinators = new Coordinators(options.coordinators(), options.tls(), timeouts.attempt());
+    try {
+      agents = new Agents(options, coordinators);
+    } catch (RuntimeException e) {
+      coordinators.close();
+      throw e;
+    }
+    reports = new Reports(coordinators);
+    liveness = new Liveness(background, hasOpenUnits);
+    kinds = new ResourceKinds(coordinators, timeouts.begin());
+  }
+
+  void close() {
+    reports.flush();
+    background.close();
+    coordinators.close();
+    agents.close();
+  }
+}
