@@ -8,6 +8,7 @@ import assent.internal.branch.Modes;
 import assent.internal.integrations.SpringAttributes;
 import assent.internal.transaction.RootUnit;
 import assent.internal.transaction.Unit;
+import assent.internal.transaction.UnitState.Phase;
 import assent.internal.values.Checks;
 import jakarta.transaction.HeuristicMixedException;
 import jakarta.transaction.HeuristicRollbackException;
@@ -54,7 +55,7 @@ public final class AssentTransactionManager
   @Override
   public void begin() throws NotSupportedException, SystemException {
     Unit current = Unit.current();
-    if (current != null && !current.hasEnded()) {
+    if (current != null && !current.state().hasEnded()) {
       throw new NotSupportedException("this thread is already in " + current + ", and nested "
           + "transactions are not supported: suspend it first, or use a savepoint");
     }
@@ -98,7 +99,7 @@ public final class AssentTransactionManager
 
   /** Another thread may have ended it. */
   private static void leave(Unit unit) {
-    if (Unit.current() == unit && unit.hasEnded()) {
+    if (Unit.current() == unit && unit.state().hasEnded()) {
       Unit.swap(null);
     }
   }
@@ -118,7 +119,7 @@ public final class AssentTransactionManager
     if (transaction == null) { // As returned by suspend() outside a transaction.
       return;
     }
-    if (!(transaction instanceof JtaTransaction ours) || ours.unit().hasEnded()) {
+    if (!(transaction instanceof JtaTransaction ours) || ours.unit().state().hasEnded()) {
       throw new InvalidTransactionException(
           transaction + " has ended, or does not belong to this transaction manager");
     }
@@ -152,7 +153,7 @@ public final class AssentTransactionManager
     if (!SpringAttributes.areSet()) {
       current.enlistments().setModes(() -> Modes.UNCHANGED);
     }
-    return JtaTransaction.status(current.phase());
+    return JtaTransaction.status(current.state().phase());
   }
 
   @Override
@@ -167,9 +168,9 @@ public final class AssentTransactionManager
 
   @Override
   public boolean getRollbackOnly() {
-    Unit.Phase phase = required().unit().phase();
-    return phase == Unit.Phase.ROLLBACK_ONLY || phase == Unit.Phase.ROLLING_BACK
-        || phase == Unit.Phase.ABORTED;
+    Phase phase = required().unit().state().phase();
+    return phase == Phase.ROLLBACK_ONLY || phase == Phase.ROLLING_BACK
+        || phase == Phase.ABORTED;
   }
 
   @Override

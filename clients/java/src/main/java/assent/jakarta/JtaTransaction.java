@@ -5,6 +5,7 @@ import assent.AssentException;
 import assent.HeuristicException;
 import assent.internal.transaction.Callbacks;
 import assent.internal.transaction.Unit;
+import assent.internal.transaction.UnitState.Phase;
 import jakarta.transaction.HeuristicMixedException;
 import jakarta.transaction.HeuristicRollbackException;
 import jakarta.transaction.RollbackException;
@@ -19,7 +20,7 @@ record JtaTransaction(Unit unit) implements Transaction {
   private static final String END_OF_SPRING_METHOD =
       "org.springframework.transaction.jta.JtaAfterCompletionSynchronization";
 
-  static int status(Unit.Phase phase) {
+  static int status(Phase phase) {
     return switch (phase) {
       case ACTIVE -> Status.STATUS_ACTIVE;
       case ROLLBACK_ONLY -> Status.STATUS_MARKED_ROLLBACK;
@@ -39,7 +40,7 @@ record JtaTransaction(Unit unit) implements Transaction {
   @Override
   public void commit() throws RollbackException, HeuristicMixedException,
       HeuristicRollbackException, SystemException {
-    if (unit.phase() == Unit.Phase.ABORTED) {
+    if (unit.state().phase() == Phase.ABORTED) {
       throw new RollbackException(unit + " has been rolled back");
     }
     checkDemarcation();
@@ -59,7 +60,7 @@ record JtaTransaction(Unit unit) implements Transaction {
 
   @Override
   public void rollback() throws SystemException {
-    if (unit.phase() == Unit.Phase.ABORTED) {
+    if (unit.state().phase() == Phase.ABORTED) {
       return;
     }
     checkDemarcation();
@@ -68,7 +69,7 @@ record JtaTransaction(Unit unit) implements Transaction {
     } catch (AssentException e) {
       throw because(new SystemException(e.getMessage()), e);
     }
-    if (unit.phase() != Unit.Phase.ABORTED) {
+    if (unit.state().phase() != Phase.ABORTED) {
       throw new SystemException(unit + " could not be rolled back: another process committed it");
     }
   }
@@ -82,17 +83,17 @@ record JtaTransaction(Unit unit) implements Transaction {
 
   @Override
   public int getStatus() {
-    return status(unit.phase());
+    return status(unit.state().phase());
   }
 
   @Override
   public void setRollbackOnly() {
-    unit.setRollbackOnly();
+    unit.state().setRollbackOnly();
   }
 
   @Override
   public void registerSynchronization(Synchronization synchronization) throws RollbackException {
-    if (unit.phase() == Unit.Phase.ROLLBACK_ONLY) {
+    if (unit.state().phase() == Phase.ROLLBACK_ONLY) {
       throw new RollbackException(unit + " is marked for rollback");
     }
     register(synchronization, false);
@@ -121,13 +122,13 @@ record JtaTransaction(Unit unit) implements Transaction {
   /** Always refuses, and prevents the commit: after a crash nothing would recover that resource. */
   @Override
   public boolean enlistResource(XAResource resource) throws SystemException {
-    if (unit.hasEnded()) {
+    if (unit.state().hasEnded()) {
       throw new IllegalStateException(unit + " has ended");
     }
     SystemException refusal = new SystemException(resource.getClass().getName() + " can't be "
         + "enlisted, because no Assent agent can recover it. For PostgreSQL, MariaDB and MySQL, "
         + "wrap a plain DataSource in AssentDataSource; for other systems, use an outbox table");
-    unit.fail(refusal);
+    unit.state().fail(refusal);
     throw refusal;
   }
 

@@ -119,7 +119,7 @@ public final class AssentPlatformTransactionManager extends AbstractPlatformTran
   protected void doBegin(Object object, TransactionDefinition definition) {
     TransactionObject target = (TransactionObject) object;
     target.outer = Unit.current();
-    if (target.outer != null && !target.outer.hasEnded()
+    if (target.outer != null && !target.outer.state().hasEnded()
         && !(target.outer instanceof SnapshotUnit)) {
       throw new IllegalTransactionStateException("this thread is already in " + target.outer
           + " of another transaction manager: use only the one of the starter");

@@ -243,7 +243,7 @@ final class MemberConnection implements InvocationHandler {
 
   void close() throws SQLException {
     if (transaction != null && !transaction.isEnding()) { // Its successor would be outside.
-      transaction.unit().fail(new SQLException(database.resource() + ": the transaction's "
+      transaction.unit().state().fail(new SQLException(database.resource() + ": the transaction's "
           + "connection was closed: release it with DataSourceUtils.releaseConnection, and keep "
           + "Spring's default for hibernate.connection.handling_mode", "08003"));
     }

@@ -4,6 +4,7 @@ import assent.AbortedException;
 import assent.AssentException;
 import assent.internal.transaction.JoinUnit;
 import assent.internal.transaction.Unit;
+import assent.internal.transaction.UnitState.Phase;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.ArrayList;
@@ -60,7 +61,7 @@ final class SpringTransaction {
   }
 
   boolean hasEnded() {
-    return unit.hasEnded();
+    return unit.state().hasEnded();
   }
 
   void add(PersistenceUnit persistenceUnit) {
@@ -134,10 +135,10 @@ final class SpringTransaction {
     try {
       new CommitChain(unit, contexts, hooksWait ? this::ensureBranch : () -> { }).run();
     } catch (RuntimeException | Error e) {
-      if (!unit.hasEnded()) {
+      if (!unit.state().hasEnded()) {
         noteError(e);
         rollBack();
-      } else if (unit.phase() != Unit.Phase.ABORTED && e instanceof RuntimeException failure) {
+      } else if (unit.state().phase() != Phase.ABORTED && e instanceof RuntimeException failure) {
         notRolledBack = failure;
       }
       throw e;
@@ -174,7 +175,7 @@ final class SpringTransaction {
 
   private void rollBackUnit() {
     try {
-      if (!unit.hasEnded()) {
+      if (!unit.state().hasEnded()) {
         unit.rollBack(error);
       }
     } catch (AbortedException victim) {
@@ -210,7 +211,7 @@ final class SpringTransaction {
       throw new CannotCreateTransactionException(
           "a transaction that is marked for rollback can't have a savepoint");
     }
-    Nested nested = new Nested(unit.remoteWork());
+    Nested nested = new Nested(unit.state().remoteWork());
     try {
       for (MemberConnection connection : connections) {
         connection.setSavepoint(nested);
@@ -233,13 +234,14 @@ final class SpringTransaction {
         connection.rollBackTo(savepoint);
       }
     } catch (SQLException e) {
-      unit.fail(e); // Some databases may have kept the nested work.
+      unit.state().fail(e); // Some databases may have kept the nested work.
       throw new TransactionSystemException("could not roll back to a savepoint", e);
     }
     holders.values().forEach(ConnectionHolder::resetRollbackOnly);
-    if (savepoints.get(index).remoteWork != unit.remoteWork()) {
-      unit.fail(new IllegalStateException("a nested transaction was rolled back, but its work in "
-          + "another service or at an agent can't be undone alone: do that work outside it"));
+    if (savepoints.get(index).remoteWork != unit.state().remoteWork()) {
+      unit.state().fail(new IllegalStateException(
+          "a nested transaction was rolled back, but its work in another service or at an agent "
+          + "can't be undone alone: do that work outside it"));
     }
   }
 

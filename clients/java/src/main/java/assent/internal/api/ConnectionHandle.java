@@ -89,7 +89,7 @@ public final class ConnectionHandle extends Handle<Connection> {
       checkClient(unit, cluster, source.resource());
       OwnBranch branch = unit.enlistments().connection(source, login);
       if (branch.lease().isExposed()) { // Its first use may bypass the handle.
-        unit.enlistments().start(branch, "");
+        unit.start(branch, "");
       }
       if (!branch.lease().retain()) {
         throw Guard.lateWork(source.resource());
@@ -110,7 +110,7 @@ public final class ConnectionHandle extends Handle<Connection> {
   private static SQLException refuse(Unit current, String message) {
     SQLException error = new SQLException(message, "25000");
     if (current != null) {
-      current.fail(error);
+      current.state().fail(error);
     }
     return error;
   }
@@ -135,7 +135,7 @@ public final class ConnectionHandle extends Handle<Connection> {
     if (closed.get()) {
       throw refuse(current, resource + ": the connection is closed");
     }
-    if (last != null && last != current && !last.hasEnded()) {
+    if (last != null && last != current && !last.state().hasEnded()) {
       if (current != null || last.isSuspended()) {
         throw refuse(current, resource + ": the connection belongs to " + last + ", which is not "
             + "this thread's transaction: get another connection from the DataSource");
@@ -171,7 +171,7 @@ public final class ConnectionHandle extends Handle<Connection> {
     OwnBranch branch = branch();
     try {
       if (branch != null) {
-        unit.enlistments().start(branch, Objects.toString(sql, ""));
+        unit.start(branch, Objects.toString(sql, ""));
       }
       return branch;
     } catch (AssentException e) {

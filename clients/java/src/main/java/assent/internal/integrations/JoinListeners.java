@@ -86,7 +86,7 @@ final class JoinListeners implements EventListenerFactory, Ordered {
         /** The status may instead be that of another manager's transaction inside the join. */
         @Override
         public void afterCompletion(int status) {
-          if (status == STATUS_UNKNOWN && join.hasEnded()) {
+          if (status == STATUS_UNKNOWN && join.state().hasEnded()) {
             hooks.afterOutcome(join, outcome -> {
               if (outcome == awaited) {
                 processEvent(event);

@@ -39,7 +39,8 @@ final class AgentBranch {
   private static final int STATEMENTS_PER_CALL_MAX = 100;
   private static final int BYTES_PER_CALL_MAX = 8 << 20;
 
-  private final Unit unit;
+  private final Shared shared;
+  private final UnitState state;
   private final String resource;
   private final OpenRequest open;
   private final ReentrantLock lock = new ReentrantLock();
@@ -49,8 +50,9 @@ final class AgentBranch {
   private boolean prepared;
   private volatile Ticket ticket;
 
-  AgentBranch(Unit unit, String resource, OpenRequest open) {
-    this.unit = unit;
+  AgentBranch(Shared shared, UnitState state, String resource, OpenRequest open) {
+    this.shared = shared;
+    this.state = state;
     this.resource = resource;
     this.open = open;
   }
@@ -83,10 +85,10 @@ final class AgentBranch {
         send(List.of(), false);
       }
       StreamReader reader = new StreamReader(consumer);
-      agent.stream(Verb.EXECUTE_STREAM, request(wire, false), Agents.withSlack(unit.deadline),
+      agent.stream(Verb.EXECUTE_STREAM, request(wire, false), Agents.withSlack(state.deadline),
           reader);
       if (reader.result == null) {
-        throw new AssentException(resource + ": the stream has no end", unit.gtrid, false, null);
+        throw new AssentException(resource + ": the stream has no end", state.gtrid, false, null);
       }
       return expected(statement, reader.result);
     });
@@ -99,14 +101,14 @@ final class AgentBranch {
     }
     lock.lock();
     try {
-      unit.checkOpen(); // The call that this one has waited for may have failed.
+      state.checkOpen(); // The call that this one has waited for may have failed.
       if (prepared) {
         throw new InvalidRequestException(resource + " accepts no statement after executeLast");
       }
       return operation.run();
     } catch (CallFailure failure) {
-      AssentException error = Failures.atAgent(failure, unit.gtrid, resource);
-      unit.fail(error);
+      AssentException error = Failures.atAgent(failure, state.gtrid, resource);
+      state.fail(error);
       throw error;
     } finally {
       lock.unlock();
@@ -115,14 +117,14 @@ final class AgentBranch {
 
   private List<BranchServiceOuterClass.Statement> encode(List<Sql> statements, boolean keepOnError)
       throws CallFailure {
-    if (unit.shared.kinds.known(resource) == null
+    if (shared.kinds.known(resource) == null
         && statements.stream().anyMatch(statement -> !statement.parameters().isEmpty())) {
       if (agent == null) {
         send(List.of(), false);
       }
-      unit.shared.kinds.learn(unit.gtrid, resource);
+      shared.kinds.learn(state.gtrid, resource);
     }
-    boolean postgresql = "postgresql".equals(unit.shared.kinds.known(resource));
+    boolean postgresql = "postgresql".equals(shared.kinds.known(resource));
     return statements.stream().map(one -> Parameters.encode(one, postgresql, keepOnError)).toList();
   }
 
@@ -139,18 +141,18 @@ final class AgentBranch {
 
   private List<Rows> send(List<BranchServiceOuterClass.Statement> statements, boolean prepare)
       throws CallFailure {
-    Agents agents = unit.shared.agents;
+    Agents agents = shared.agents;
     if (agent != null) {
       ExecuteReply reply =
-          agents.call(agent, Verb.EXECUTE, request(statements, prepare), unit.deadline);
+          agents.call(agent, Verb.EXECUTE, request(statements, prepare), state.deadline);
       return read(reply.getResultsList(), statements.size(), reply.getVerdict(), prepare);
     }
     OpenRequest.Builder request = open.toBuilder().addAllStatements(statements).setPrepare(prepare);
     if (!open.getGid().isEmpty()) {
-      request.setRemainingMs(Math.max(Deadlines.millis(Deadlines.left(unit.deadline)), 1));
+      request.setRemainingMs(Math.max(Deadlines.millis(Deadlines.left(state.deadline)), 1));
     }
     Agents.Served<OpenReply> opened =
-        agents.first(unit.gtrid, resource, Verb.OPEN, request.build(), unit.deadline);
+        agents.first(state.gtrid, resource, Verb.OPEN, request.build(), state.deadline);
     agent = opened.agent();
     gid = opened.reply().getGid();
     nextSeq = statements.isEmpty() ? 1 : 2;
@@ -174,12 +176,12 @@ final class AgentBranch {
     }
     if (verdict.hasRefusal()) {
       BranchRefusal refusal = verdict.getRefusal();
-      throw new AbortedException(unit.gtrid,
+      throw new AbortedException(state.gtrid,
           abort(refusal.getCause(), refusal.getDatabaseCode(), refusal.getMessage()), null);
     }
     if (results.size() != count) {
       throw new AssentException(resource + ": the agent returned " + results.size()
-          + " results for " + count + " statements", unit.gtrid, false, null);
+          + " results for " + count + " statements", state.gtrid, false, null);
     }
     ticket = verdict.hasTicket() ? verdict.getTicket() : null;
     return results.stream().map(RowReader::read).toList();
@@ -187,7 +189,7 @@ final class AgentBranch {
 
   private Rows expected(Sql statement, Rows rows) {
     if (statement.expected() >= 0 && rows.count() != statement.expected()) {
-      throw new AbortedException(unit.gtrid, new Abort(AbortCause.CLIENT_ROLLBACK, resource,
+      throw new AbortedException(state.gtrid, new Abort(AbortCause.CLIENT_ROLLBACK, resource,
           BranchCause.UNSPECIFIED, "", "the statement changed or returned " + rows.count()
           + " rows, not " + statement.expected()), null);
     }
@@ -196,8 +198,8 @@ final class AgentBranch {
 
   private AssentException failed(StatementError error) {
     Abort abort = abort(error.getCause(), error.getDatabaseCode(), error.getMessage());
-    return error.getBranchDoomed() ? new AbortedException(unit.gtrid, abort, null)
-        : new StatementException(unit.gtrid, abort);
+    return error.getBranchDoomed() ? new AbortedException(state.gtrid, abort, null)
+        : new StatementException(state.gtrid, abort);
   }
 
   private Abort abort(Common.BranchCause cause, String code, String message) {

@@ -15,12 +15,22 @@ import java.util.concurrent.ConcurrentHashMap;
 
 /** The branches of a unit whose sessions agents hold. */
 final class AgentWork {
-  private final Unit unit;
+  private final Shared shared;
+  private final UnitState state;
+  private final Enlistments own;
   private final Map<String, RegisteredBranch> registered = new ConcurrentHashMap<>();
   private final Map<String, AgentBranch> branches = new ConcurrentHashMap<>();
+  private volatile BranchOptions defaults = BranchOptions.DEFAULT;
 
-  AgentWork(Unit unit) {
-    this.unit = unit;
+  AgentWork(Shared shared, UnitState state, Enlistments own) {
+    this.shared = shared;
+    this.state = state;
+    this.own = own;
+  }
+
+  /** The options of a branch that its first statement opens. */
+  void setDefaults(BranchOptions options) {
+    defaults = options;
   }
 
   /** Begin leaves out the gid if several agents serve the resource. Open then registers it. */
@@ -43,8 +53,7 @@ final class AgentWork {
   }
 
   AgentBranch branch(String resource) {
-    return branches.computeIfAbsent(resource, name -> create(name,
-        unit instanceof SnapshotUnit ? BranchOptions.READ_ONLY : BranchOptions.DEFAULT));
+    return branches.computeIfAbsent(resource, name -> create(name, defaults));
   }
 
   AgentBranch open(String resource, BranchOptions options) {
@@ -58,25 +67,25 @@ final class AgentWork {
   }
 
   private AgentBranch create(String resource, BranchOptions options) {
-    if (unit.shared.testMode) {
+    if (shared.testMode) {
       throw new InvalidRequestException(
           resource + ": a statement through an agent: " + Shared.NOT_IN_TEST_MODE);
     }
-    if (unit.own.used().stream().anyMatch(branch -> branch.resource().equals(resource))) {
+    if (own.used().stream().anyMatch(branch -> branch.resource().equals(resource))) {
       throw new InvalidRequestException(resource + " uses a JDBC connection in this transaction, "
           + "whose changes the agent would not see: execute the statement there");
     }
-    OpenRequest.Builder request = OpenRequest.newBuilder().setToken(unit.token)
+    OpenRequest.Builder request = OpenRequest.newBuilder().setToken(state.token)
         .setReadOnly(options.readOnly()).setLockTimeoutMs(Deadlines.millis(options.lockTimeout()));
     if (options.isolation() != BranchOptions.Isolation.DEFAULT) {
       request.setIsolation(IsolationLevel.valueOf("ISOLATION_LEVEL_" + options.isolation()));
     }
     RegisteredBranch known = registered.get(resource);
     if (known == null) {
-      request.setGtrid(unit.gtrid).setResource(resource).setOpenId(UUID.randomUUID().toString());
+      request.setGtrid(state.gtrid).setResource(resource).setOpenId(UUID.randomUUID().toString());
     } else {
       request.setGid(known.getGid()).setAgentIncarnation(known.getAgentIncarnation());
     }
-    return new AgentBranch(unit, resource, request.build());
+    return new AgentBranch(shared, state, resource, request.build());
   }
 }

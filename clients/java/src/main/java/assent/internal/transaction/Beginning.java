@@ -19,6 +19,7 @@ import assent.v1.TransactionServiceOuterClass.CommitReply;
 import assent.v1.TransactionServiceOuterClass.CommitRequest;
 import assent.v1.TransactionServiceOuterClass.Protocol;
 import assent.v1.TransactionServiceOuterClass.TransactionIsolation;
+import io.grpc.Deadline;
 import io.grpc.Status;
 import java.util.ArrayList;
 import java.util.List;
@@ -33,13 +34,13 @@ final class Beginning {
   private final boolean promotes;
   private boolean wantsNext;
 
-  Beginning(RootUnit unit, List<OwnBranch> own, boolean onePhase) {
-    shared = unit.shared;
-    promotes = unit.isLocalFirst();
-    Settings options = unit.options;
-    TransactionIsolation isolation = unit.isolation();
+  /** A promotion with an explicit timeout asks only for the time until {@code deadline}. */
+  Beginning(Shared shared, Settings options, TransactionIsolation isolation, boolean promotes,
+      Deadline deadline, List<OwnBranch> own, boolean onePhase) {
+    this.shared = shared;
+    this.promotes = promotes;
     int timeoutMs = promotes && !options.timeout().isZero()
-        ? Math.max(Deadlines.millis(Deadlines.left(unit.deadline)), 1)
+        ? Math.max(Deadlines.millis(Deadlines.left(deadline)), 1)
         : Deadlines.millis(options.timeout());
     BeginRequest.Builder builder = BeginRequest.newBuilder().setLabel(options.label())
         .setTimeoutMs(timeoutMs).setClientKey(options.key())

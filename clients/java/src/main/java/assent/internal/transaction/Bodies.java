@@ -48,7 +48,7 @@ public final class Bodies {
       try {
         return new Done<>(runIn(cluster, unit, work), unit.result);
       } catch (Exception error) {
-        if (unit.phase() != Unit.Phase.ABORTED || !isTransient(error, unit)
+        if (unit.state.phase() != UnitState.Phase.ABORTED || !isTransient(error, unit)
             || !backoff.pause(Duration.ZERO, giveUp, true)) {
           throw error;
         }
@@ -73,16 +73,16 @@ public final class Bodies {
   private static <T, E extends Exception> Done<T> runInOuter(Work<T, E> work) throws E {
     Unit outer = Unit.current();
     try {
-      return new Done<>(work.call(outer.transaction()),
-          new Result(outer.gtrid, Outcome.COMMITTED, true, List.of(), Replies.NO_ABORT, false));
+      return new Done<>(work.call(outer.transaction()), new Result(outer.state.gtrid,
+          Outcome.COMMITTED, true, List.of(), Replies.NO_ABORT, false));
     } catch (Throwable error) {
-      outer.setRollbackOnly();
+      outer.state.setRollbackOnly();
       throw error;
     }
   }
 
   private static boolean isNested() {
-    return Unit.current() != null && !Unit.current().hasEnded();
+    return Unit.current() != null && !Unit.current().state.hasEnded();
   }
 
   /** A framework would keep using the outer transaction's sessions. */

@@ -16,7 +16,7 @@ public final class Callbacks {
   private static final int COUNT_MAX = 1_000_000;
 
   /** A JTA Synchronization. */
-  public record Callback(Runnable beforeCompletion, Consumer<Unit.Phase> afterCompletion) {}
+  public record Callback(Runnable beforeCompletion, Consumer<UnitState.Phase> afterCompletion) {}
 
   private final List<Callback> regular = new ArrayList<>();
   private final List<Callback> interposed = new ArrayList<>();
@@ -68,7 +68,7 @@ public final class Callbacks {
     return closed ? null : interposed.get(interposedCalled++);
   }
 
-  void afterCompletion(Unit.Phase phase) {
+  void afterCompletion(UnitState.Phase phase) {
     List<Callback> all;
     synchronized (this) {
       closed = true;

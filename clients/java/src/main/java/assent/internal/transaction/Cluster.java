@@ -12,7 +12,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import javax.sql.DataSource;
 
-/** One client's state. It expires the open units, and shuts the client down. */
+/** Owns one client's connections and open units. It expires the units, and shuts all down. */
 public final class Cluster implements AutoCloseable {
   private static final Duration EXPIRY_INTERVAL = Duration.ofMillis(250);
 
@@ -71,7 +71,7 @@ public final class Cluster implements AutoCloseable {
 
   private void expireUnits() {
     for (Unit unit : openUnits) {
-      if (unit.deadline().isExpired() && openUnits.remove(unit)) {
+      if (unit.state.deadline.isExpired() && openUnits.remove(unit)) {
         shared.background.later(Duration.ZERO, unit::expire);
       }
     }

@@ -19,17 +19,17 @@ import java.util.stream.Collectors;
 
 /** After COMMITTED: reports the branches that this process has committed, and awaits the others. */
 final class Confirmation {
-  private final RootUnit unit;
   private final Shared shared;
+  private final Enlistments own;
   private final Result decided;
   private final Set<String> committed = new HashSet<>();
   private final Set<String> missing = new HashSet<>();
 
-  Confirmation(RootUnit unit, Result decided) {
-    this.unit = unit;
-    this.shared = unit.shared;
+  Confirmation(Shared shared, Enlistments own, Result decided) {
+    this.shared = shared;
+    this.own = own;
     this.decided = decided;
-    for (OwnBranch branch : unit.own.all()) {
+    for (OwnBranch branch : own.all()) {
       if (branch.finish() == OwnBranch.Finish.COMMITTED) {
         committed.add(branch.gid());
       } else if (branch.finish() == OwnBranch.Finish.BRANCH_MISSING) {
@@ -38,8 +38,8 @@ final class Confirmation {
     }
   }
 
-  Result await(Function<Set<String>, Result> commitAgain) {
-    if (unit.locking || !missing.isEmpty()) { // Its named locks are held until the report arrives.
+  Result await(boolean locking, boolean waitApplied, Function<Set<String>, Result> commitAgain) {
+    if (locking || !missing.isEmpty()) { // Its named locks are held until the report arrives.
       shared.reports.report(decided.gtrid(), committed);
     } else {
       committed.forEach(gid -> shared.reports.add(decided.gtrid(), gid));
@@ -49,7 +49,7 @@ final class Confirmation {
     }
     Result known = withoutCommitted(decided);
     if (committed.isEmpty() || known.pending().isEmpty()
-        || committed.size() < unit.own.usedBranches().size() || !unit.options.waitApplied()) {
+        || committed.size() < own.usedBranches().size() || !waitApplied) {
       return known;
     }
     try { // The coordinator did not wait for the agents while it waited for this process.

@@ -10,6 +10,7 @@ import assent.v1.TransactionServiceOuterClass.AwaitJoinReply;
 import assent.v1.TransactionServiceOuterClass.AwaitJoinRequest;
 import io.grpc.Deadline;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /** Waits for the decision on a finished join. It needs a thread only to search for the leader. */
@@ -22,13 +23,13 @@ final class Decision {
    * with a CallFailure. Completing it from outside ends the wait.
    */
   final CompletableFuture<AwaitJoinReply> reply = new CompletableFuture<>();
-  private final JoinUnit join;
   private final Shared shared;
+  private final UnitState join;
   private final Deadline giveUp;
 
-  Decision(JoinUnit join, Deadline giveUp) {
+  Decision(Shared shared, UnitState join, Deadline giveUp) {
+    this.shared = shared;
     this.join = join;
-    this.shared = join.shared;
     this.giveUp = giveUp;
   }
 
@@ -37,7 +38,7 @@ final class Decision {
       return;
     }
     Duration wait = Deadlines.left(giveUp.minimum(Deadlines.after(WAIT_MAX)));
-    AwaitJoinRequest request = join.awaitRequest().setWaitMs(Deadlines.millis(wait)).build();
+    AwaitJoinRequest request = request().setWaitMs(Deadlines.millis(wait)).build();
     try {
       shared.coordinators
           .start(Verb.AWAIT_JOIN, Routes.groupOf(join.gtrid), request, wait, shared.background)
@@ -53,8 +54,7 @@ final class Decision {
       return;
     }
     try {
-      AwaitJoinReply known = answer != null ? answer
-          : join.call(Verb.AWAIT_JOIN).send(join.awaitRequest().build(), Deadlines.left(giveUp));
+      AwaitJoinReply known = answer != null ? answer : send(request(), Deadlines.left(giveUp));
       if (Replies.isSettled(known.getOutcome()) || giveUp.isExpired()) {
         reply.complete(known);
       } else {
@@ -64,5 +64,20 @@ final class Decision {
     } catch (CallFailure | RuntimeException e) {
       reply.completeExceptionally(e);
     }
+  }
+
+  /** Tells the leader that the agents must finish these branches. */
+  void reportReleased(List<String> gids, Duration retryFor) throws CallFailure {
+    send(request().addAllReleased(gids), retryFor);
+  }
+
+  private AwaitJoinRequest.Builder request() {
+    return AwaitJoinRequest.newBuilder().setGtrid(join.gtrid).setToken(join.token);
+  }
+
+  private AwaitJoinReply send(AwaitJoinRequest.Builder request, Duration retryFor)
+      throws CallFailure {
+    return shared.coordinators.call(Verb.AWAIT_JOIN, Routes.groupOf(join.gtrid))
+        .send(request.build(), retryFor);
   }
 }

@@ -11,7 +11,6 @@ import assent.internal.branch.Lease;
 import assent.internal.branch.Modes;
 import assent.internal.branch.OwnBranch;
 import assent.internal.transport.Background;
-import assent.v1.Common.Finisher;
 import assent.v1.Common.Ticket;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -23,7 +22,8 @@ import java.util.function.Supplier;
 
 /** The connections of a unit. A connection is first taken, and its branch begins at first use. */
 public final class Enlistments {
-  private final Unit unit;
+  private final UnitState state;
+  private final Background background;
   private final List<OwnBranch> branches = new CopyOnWriteArrayList<>();
   /** Those that a join may finish after its end. The application has not passed them in. */
   private final List<OwnBranch> lent = new CopyOnWriteArrayList<>();
@@ -32,12 +32,17 @@ public final class Enlistments {
   /** Held while a connection is taken or registered, which includes the deferred Begin. */
   final ReentrantLock lock = new ReentrantLock();
   private volatile Supplier<Modes> modes = () -> Modes.UNCHANGED;
-  private UsageHistory.Start start;
-  private OwnBranch promoter; // Its first statement promotes the unit.
+  private volatile String refusal; // Null if the unit may use connections.
   private boolean sealed;
 
-  Enlistments(Unit unit) {
-    this.unit = unit;
+  Enlistments(UnitState state, Background background) {
+    this.state = state;
+    this.background = background;
+  }
+
+  /** Makes every use of a connection fail with this message. */
+  void refuseAll(String message) {
+    refusal = message;
   }
 
   /** The supplier is asked on the thread that obtains a connection, or first uses an older one. */
@@ -74,7 +79,7 @@ public final class Enlistments {
       branch.lease().source().checkRoute(branch.lease());
       return branch;
     } catch (AssentException e) {
-      unit.fail(e);
+      state.fail(e);
       throw e;
     }
   }
@@ -94,34 +99,23 @@ public final class Enlistments {
     locked(() -> addLent(lease)).guard().tolerateCaughtErrors();
   }
 
-  /** Begins the branch if it has not begun. The SQL is that of its first statement, or empty. */
-  public void start(OwnBranch branch, String sql) {
+  /** Runs the step under the lock, if the branch has not begun by then. */
+  void ifWaiting(OwnBranch branch, Runnable step) {
     if (branch.isWorking()) {
       return;
     }
     locked(() -> {
-      if (branch.isWaiting() && unit.keepsNextConnectionLocal()) {
-        branch.beginUnpromoted();
-      } else if (branch.isWaiting() && unit.isLocalFirst()) {
-        promoter = branch;
-        unit.ensureBegun();
-        begin(branch);
-      } else if (branch.isWaiting()) {
-        if (unit.gtrid.isEmpty()) {
-          start = UsageHistory.Start.of(branch.lease().source(), sql);
-          unit.ensureBegun();
-        }
-        begin(branch);
+      if (branch.isWaiting()) {
+        step.run();
       }
       return branch;
     });
   }
 
   private OwnBranch locked(Supplier<OwnBranch> step) {
-    return unit.work(() -> {
-      if (unit instanceof SnapshotUnit) {
-        throw new InvalidRequestException("a snapshot can't use a JDBC connection: read with "
-            + "Transaction.execute");
+    return state.work(() -> {
+      if (refusal != null) {
+        throw new InvalidRequestException(refusal);
       }
       lock.lock();
       try {
@@ -163,50 +157,7 @@ public final class Enlistments {
       }
     }
     branch.abandon();
-    throw new InvalidRequestException(unit + " has ended and accepts no more work: begin another");
-  }
-
-  /** Registers the branch, unless Begin has done that, and begins it. */
-  void begin(OwnBranch branch) {
-    String resource = branch.resource();
-    if (unit.agentWork.uses(resource)) {
-      throw new InvalidRequestException(resource + " has a branch at its agent in this "
-          + "transaction, which a JDBC connection would not see: use only one of the two");
-    }
-    if (branch.gid().isEmpty()) {
-      if (unit.isLocalFirst() && branch.lease().asksForReadOnly()) {
-        branch.beginUnpromoted(); // Its server may be a standby, which has no branches.
-        if (branch.isKeptReadOnly()) {
-          return;
-        }
-      }
-      if (Registration.register(unit, branch) != Finisher.FINISHER_APP) {
-        lent.remove(branch);
-      }
-    }
-    beginRegistered(branch);
-  }
-
-  private static void beginRegistered(OwnBranch branch) {
-    if (branch.isLocal()) {
-      branch.promote();
-    } else {
-      branch.begin();
-    }
-  }
-
-  /** The connections that the deferred Begin registers. */
-  List<OwnBranch> toRegister() {
-    return branches.stream().filter(branch -> branch.isLocal() ? !branch.isKeptReadOnly()
-        : branch.isWaiting() && !(unit.isLocalFirst() && branch.lease().asksForReadOnly()))
-        .toList();
-  }
-
-  /** After Begin: promotes the local transaction, and meanwhile begins the branch that needs it. */
-  void promote(List<OwnBranch> registered) {
-    unit.shared.background.together(
-        registered.stream().filter(branch -> branch.isLocal() || branch == promoter).toList(),
-        Enlistments::beginRegistered);
+    throw new InvalidRequestException(state + " has ended and accepts no more work: begin another");
   }
 
   List<OwnBranch> all() {
@@ -259,31 +210,19 @@ public final class Enlistments {
   }
 
   void prepare() {
-    unit.shared.background.together(usedBranches(), OwnBranch::prepare);
-  }
-
-  /** Whether the last transaction with the same first statement used further connections. */
-  boolean expectsMore() {
-    return start != null && unit.shared.usage.usedSeveral(start);
-  }
-
-  /** After the work has succeeded. */
-  void learnUsage() {
-    if (start != null) {
-      unit.shared.usage.learn(start, used().size() > 1);
-    }
+    background.together(usedBranches(), OwnBranch::prepare);
   }
 
   void abandon() {
     seal();
     // At once, so that an unreachable database does not hold up the release of the others' locks.
-    unit.shared.background.together(branches, OwnBranch::abandon);
+    background.together(branches, OwnBranch::abandon);
   }
 
   /** Ends the prepared branches as the coordinator has decided. */
   void apply(Result result) {
     if (result.committed() || result.aborted()) {
-      unit.shared.background.together(branches.stream().filter(OwnBranch::isPrepared).toList(),
+      background.together(branches.stream().filter(OwnBranch::isPrepared).toList(),
           result.committed() ? OwnBranch::commit : OwnBranch::rollBack);
     }
     if (result.committed()) {
@@ -322,9 +261,9 @@ public final class Enlistments {
   void throwIfEscaped(Throwable applicationError) {
     for (OwnBranch branch : branches) {
       if (branch.hasEscaped(applicationError)) {
-        throw new HeuristicException(unit + ": COMMIT or ROLLBACK was sent on the driver's "
+        throw new HeuristicException(state + ": COMMIT or ROLLBACK was sent on the driver's "
             + "connection to " + branch.resource() + ". Data may have been kept there, while the "
-            + "other databases were rolled back: check the data before you retry", unit.gtrid,
+            + "other databases were rolled back: check the data before you retry", state.gtrid,
             false, applicationError);
       }
     }

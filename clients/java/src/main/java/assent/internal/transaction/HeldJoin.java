@@ -6,7 +6,6 @@ import assent.internal.branch.OwnBranch;
 import assent.internal.transport.Background;
 import assent.internal.transport.CallFailure;
 import assent.internal.transport.Deadlines;
-import assent.internal.transport.Verb;
 import assent.v1.TransactionServiceOuterClass.AwaitJoinReply;
 import io.grpc.Deadline;
 import java.lang.System.Logger.Level;
@@ -28,8 +27,8 @@ final class HeldJoin {
 
   /** Completes when the sessions are given back: with null if the outcome was not known. */
   final CompletableFuture<Result> ended = new CompletableFuture<>();
-  private final JoinUnit join;
   private final Shared shared;
+  private final UnitState join;
   private final List<OwnBranch> branches;
   private final Runnable unreserve;
   private final Deadline yieldsAt = Deadlines.after(HELD_MIN);
@@ -37,13 +36,14 @@ final class HeldJoin {
   private final Decision decision;
 
   /** {@code unreserve} runs once, after the sessions are given back. */
-  HeldJoin(JoinUnit join, List<OwnBranch> branches, Duration timeout, Runnable unreserve) {
+  HeldJoin(Shared shared, UnitState join, List<OwnBranch> branches, Duration timeout,
+      Runnable unreserve) {
+    this.shared = shared;
     this.join = join;
-    this.shared = join.shared;
     this.branches = branches;
     this.unreserve = unreserve;
     expires = Deadlines.after(timeout);
-    decision = new Decision(join, expires);
+    decision = new Decision(shared, join, expires);
     decision.reply.whenComplete((reply, failure) -> end(reply));
   }
 
@@ -123,8 +123,7 @@ final class HeldJoin {
 
   private void reportRelease() {
     try {
-      join.call(Verb.AWAIT_JOIN).send(join.awaitRequest()
-          .addAllReleased(branches.stream().map(OwnBranch::gid).toList()).build(), RELEASE_TIMEOUT);
+      decision.reportReleased(branches.stream().map(OwnBranch::gid).toList(), RELEASE_TIMEOUT);
     } catch (CallFailure failure) {
       Background.LOG.log(Level.INFO,
           join + ": the release of its branches was not confirmed: " + failure.getMessage());

@@ -53,8 +53,9 @@ final class HeldJoins {
   }
 
   /** Takes over the reserved branches of a finished join. */
-  HeldJoin hold(JoinUnit unit, List<OwnBranch> branches) {
-    HeldJoin join = new HeldJoin(unit, branches, timeout, () -> unreserve(branches.size()));
+  HeldJoin hold(UnitState state, List<OwnBranch> branches) {
+    HeldJoin join =
+        new HeldJoin(shared, state, branches, timeout, () -> unreserve(branches.size()));
     joins.add(join);
     join.ended.whenComplete((result, failure) -> joins.remove(join));
     if (enabled) {

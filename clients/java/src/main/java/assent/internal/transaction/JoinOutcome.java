@@ -19,34 +19,33 @@ public final class JoinOutcome {
    */
   public static Result await(JoinUnit join) {
     Result known = join.holdEnded().join();
-    Result decided = known != null ? known : awaitDecision(join);
+    Result decided = known != null ? known : awaitDecision(join.shared, join.state);
     if (decided.abort().cause() == AbortCause.PRESUMED && join.own.used().isEmpty()) {
-      throw Failures.unknown(join.gtrid, "the coordinator has no record of it, as after a commit "
-          + "without writes, and the join has used no connection");
+      throw Failures.unknown(decided.gtrid(), "the coordinator has no record of it, as after a "
+          + "commit without writes, and the join has used no connection");
     }
     return isComplete(decided) ? decided : pollApplied(join.shared, decided);
   }
 
-  private static Result awaitDecision(JoinUnit join) {
-    Deadline giveUp =
-        Deadlines.after(Deadlines.left(join.deadline).plus(join.shared.timeouts.commit()));
-    Decision decision = new Decision(join, giveUp);
+  private static Result awaitDecision(Shared shared, UnitState join) {
+    Deadline giveUp = Deadlines.after(Deadlines.left(join.deadline).plus(shared.timeouts.commit()));
+    Decision decision = new Decision(shared, join, giveUp);
     decision.ask();
     try {
       return Replies.of(join.gtrid, decision.reply.join());
     } catch (CompletionException e) {
       if (e.getCause() instanceof CallFailure failure
           && failure.code() == Status.Code.UNIMPLEMENTED) {
-        return pollDecision(join, giveUp);
+        return pollDecision(shared, join, giveUp);
       }
       throw Failures.unknown(join.gtrid, e.getCause().getMessage());
     }
   }
 
   /** For a leader without AwaitJoin. */
-  private static Result pollDecision(JoinUnit join, Deadline giveUp) {
+  private static Result pollDecision(Shared shared, UnitState join, Deadline giveUp) {
     try {
-      return Replies.of(join.gtrid, join.shared.coordinators.get(Verb.GET, join.gtrid,
+      return Replies.of(join.gtrid, shared.coordinators.get(Verb.GET, join.gtrid,
           Deadlines.left(giveUp), reply -> Replies.isSettled(reply.getTransaction().getOutcome())));
     } catch (CallFailure failure) {
       throw Failures.unknown(join.gtrid, failure.getMessage());

@@ -20,11 +20,11 @@ import assent.internal.values.Checks;
 import assent.v1.Common;
 import assent.v1.Common.Finisher;
 import assent.v1.Common.Reason;
-import assent.v1.TransactionServiceOuterClass.AwaitJoinRequest;
 import assent.v1.TransactionServiceOuterClass.FinishJoinReply;
 import assent.v1.TransactionServiceOuterClass.FinishJoinRequest;
 import assent.v1.TransactionServiceOuterClass.JoinFailure;
 import assent.v1.TransactionServiceOuterClass.RollbackReply;
+import assent.v1.TransactionServiceOuterClass.RollbackRequest;
 import assent.v1.TransactionServiceOuterClass.StartJoinReply;
 import assent.v1.TransactionServiceOuterClass.StartJoinRequest;
 import com.google.protobuf.ByteString;
@@ -55,28 +55,28 @@ public final class JoinUnit extends Unit {
     TransactionContext received = TransactionContext.parse(context);
     this.heldJoins = cluster.heldJoins;
     this.options = options;
-    gtrid = received.gtrid();
-    token = received.token();
+    state.gtrid = received.gtrid();
+    state.token = received.token();
   }
 
   /** Starts the join. Returns the result of an earlier join with its key, if one has finished. */
   Optional<String> register() {
     StartJoinReply reply = start();
     if (!reply.getAlreadyFinished()) {
-      deadline = Deadline.after(reply.getRemainingMs(), MILLISECONDS);
+      state.deadline = Deadline.after(reply.getRemainingMs(), MILLISECONDS);
       return Optional.empty();
     }
     if (reply.getResultDropped()) {
       throw new AssentException("the work with this key has already been done in " + this
-          + ", and its result was too large to store", gtrid, false, null);
+          + ", and its result was too large to store", state.gtrid, false, null);
     }
     return Optional.of(reply.getResult().toStringUtf8());
   }
 
   private StartJoinReply start() {
-    StartJoinRequest request = StartJoinRequest.newBuilder().setGtrid(gtrid).setToken(token)
-        .setJoinId(joinId).setKey(options.key()).setFingerprint(options.fingerprint())
-        .setLabel(options.label()).build();
+    StartJoinRequest request = StartJoinRequest.newBuilder().setGtrid(state.gtrid)
+        .setToken(state.token).setJoinId(joinId).setKey(options.key())
+        .setFingerprint(options.fingerprint()).setLabel(options.label()).build();
     Deadline giveUp = Deadlines.after(shared.timeouts.work());
     Backoff backoff = new Backoff(PAUSE_MAX);
     while (true) {
@@ -88,7 +88,7 @@ public final class JoinUnit extends Unit {
         }
         if (failure.code() != Status.Code.ALREADY_EXISTS
             || !backoff.pause(failure.retryDelay(), giveUp, true)) {
-          throw Failures.notStarted(failure, gtrid);
+          throw Failures.notStarted(failure, state.gtrid);
         }
       }
     }
@@ -97,19 +97,19 @@ public final class JoinUnit extends Unit {
   /** Not an abort unless the coordinator says so: an earlier join with the key may have counted. */
   private AssentException tooLate(String message) {
     try {
-      Result known = Replies.of(gtrid,
-          shared.coordinators.get(Verb.GET, gtrid, shared.timeouts.rollback(), reply -> true));
+      Result known = Replies.of(state.gtrid, shared.coordinators.get(Verb.GET, state.gtrid,
+          shared.timeouts.rollback(), reply -> true));
       if (known.aborted()) {
         return Failures.aborted(known, null);
       }
     } catch (CallFailure failure) {
       Background.LOG.log(System.Logger.Level.DEBUG, "the outcome is not known", failure);
     }
-    return new AssentException("the join did not run: " + message, gtrid, false, null);
+    return new AssentException("the join did not run: " + message, state.gtrid, false, null);
   }
 
-  <Q extends Message, R extends Message> Coordinators.Call<Q, R> call(Verb<Q, R> verb) {
-    return shared.coordinators.call(verb, Routes.groupOf(gtrid));
+  private <Q extends Message, R extends Message> Coordinators.Call<Q, R> call(Verb<Q, R> verb) {
+    return shared.coordinators.call(verb, Routes.groupOf(state.gtrid));
   }
 
   void setResult(String value) {
@@ -123,6 +123,11 @@ public final class JoinUnit extends Unit {
 
   @Override
   void ensureBegun() {}
+
+  @Override
+  void beginAtFirstUse(OwnBranch branch, String sql) {
+    beginBranch(branch);
+  }
 
   @Override
   String joinId() {
@@ -159,7 +164,7 @@ public final class JoinUnit extends Unit {
       }
       throw e;
     }
-    held = kept.isEmpty() ? null : heldJoins.hold(this, kept);
+    held = kept.isEmpty() ? null : heldJoins.hold(state, kept);
   }
 
   /** Throws unless the join counts. */
@@ -171,15 +176,15 @@ public final class JoinUnit extends Unit {
     } catch (CallFailure failure) {
       sendRollback();
       if (result == null) {
-        throw Failures.unknown(gtrid, failure.getMessage());
+        throw Failures.unknown(state.gtrid, failure.getMessage());
       }
       if (failure.denied() && result.aborted()) {
-        throw Failures.deniedWork(failure, gtrid, "");
+        throw Failures.deniedWork(failure, state.gtrid, "");
       }
     }
     if (result != null && !result.committed()) {
       throw result.aborted() ? Failures.aborted(result, null)
-          : Failures.unknown(gtrid, "it has expired");
+          : Failures.unknown(state.gtrid, "it has expired");
     }
   }
 
@@ -216,11 +221,8 @@ public final class JoinUnit extends Unit {
   }
 
   private FinishJoinRequest.Builder finishRequest() {
-    return FinishJoinRequest.newBuilder().setGtrid(gtrid).setToken(token).setJoinId(joinId);
-  }
-
-  AwaitJoinRequest.Builder awaitRequest() {
-    return AwaitJoinRequest.newBuilder().setGtrid(gtrid).setToken(token);
+    return FinishJoinRequest.newBuilder().setGtrid(state.gtrid).setToken(state.token)
+        .setJoinId(joinId);
   }
 
   /** Completes when it holds no session: with null if none has received the outcome. */
@@ -230,13 +232,13 @@ public final class JoinUnit extends Unit {
 
   /** Whether its leader is known to remember a commit without writes, which is not logged. */
   public boolean learnsOfEveryCommit() {
-    return shared.coordinators.leaderSupportsHeldJoins(gtrid);
+    return shared.coordinators.leaderSupportsHeldJoins(state.gtrid);
   }
 
   private void sendFinish(FinishJoinRequest.Builder request, Duration retryFor) throws CallFailure {
     FinishJoinReply reply = call(Verb.FINISH_JOIN).send(request.build(), retryFor);
     if (Replies.isSettled(reply.getOutcome())) {
-      noteRollback(Replies.of(gtrid, reply.getOutcome(), reply.getAbort()));
+      noteRollback(Replies.of(state.gtrid, reply.getOutcome(), reply.getAbort()));
     }
   }
 
@@ -244,8 +246,9 @@ public final class JoinUnit extends Unit {
     try {
       RollbackReply reply = call(Verb.ROLLBACK)
           .until(answer -> Replies.isSettled(answer.getOutcome()))
-          .send(rollbackRequest().build(), shared.timeouts.rollback());
-      noteRollback(Replies.of(gtrid, reply.getOutcome(), reply.getAbort()));
+          .send(RollbackRequest.newBuilder().setGtrid(state.gtrid).setToken(state.token).build(),
+              shared.timeouts.rollback());
+      noteRollback(Replies.of(state.gtrid, reply.getOutcome(), reply.getAbort()));
     } catch (CallFailure failure) {
       Background.LOG.log(System.Logger.Level.WARNING,
           this + ": the rollback was not confirmed: " + failure.getMessage());

@@ -18,50 +18,59 @@ import java.util.UUID;
 
 /** Registers an app-held branch that Begin has not registered. */
 final class Registration {
-  private Registration() {}
+  private final Shared shared;
+  private final UnitState state;
+  private final String joinId; // Empty unless the unit is a join.
+  private final OwnBranch branch;
 
-  /** Returns the branch's finisher. */
-  static Finisher register(Unit unit, OwnBranch branch) {
-    Finisher finisher = unit.finisherOf(branch);
-    RegisteredBranch registered = atLeader(unit, branch, finisher);
+  Registration(Shared shared, UnitState state, String joinId, OwnBranch branch) {
+    this.shared = shared;
+    this.state = state;
+    this.joinId = joinId;
+    this.branch = branch;
+  }
+
+  /** Returns the branch's finisher, which may differ from the requested one. */
+  Finisher register(Finisher finisher) {
+    RegisteredBranch registered = atLeader(finisher);
     if (registered == null) { // Such a leader can't leave a branch to a called service.
-      finisher = unit.joinId().isEmpty() ? finisher : Finisher.FINISHER_AGENT;
-      registered = atAgent(unit, branch, finisher);
+      finisher = joinId.isEmpty() ? finisher : Finisher.FINISHER_AGENT;
+      registered = atAgent(finisher);
     }
-    unit.shared.kinds.put(branch.resource(), registered.getKind());
+    shared.kinds.put(branch.resource(), registered.getKind());
     branch.register(registered.getGid(), registered.getKind(), registered.getStatements());
     return finisher;
   }
 
   /** Null if the leader lacks AddBranch or the resource. The agents explain an unknown name. */
-  private static RegisteredBranch atLeader(Unit unit, OwnBranch branch, Finisher finisher) {
-    AddBranchRequest request = AddBranchRequest.newBuilder().setGtrid(unit.gtrid)
-        .setToken(unit.token).setJoinId(unit.joinId()).setOpenId(UUID.randomUUID().toString())
+  private RegisteredBranch atLeader(Finisher finisher) {
+    AddBranchRequest request = AddBranchRequest.newBuilder().setGtrid(state.gtrid)
+        .setToken(state.token).setJoinId(joinId).setOpenId(UUID.randomUUID().toString())
         .setBranch(BranchRequest.newBuilder().setResource(branch.resource())
             .setAppHeld(branch.describe(finisher, finisher == Finisher.FINISHER_APP))).build();
-    Deadline giveUp = unit.deadline.minimum(Deadlines.after(unit.shared.timeouts.work()));
+    Deadline giveUp = state.deadline.minimum(Deadlines.after(shared.timeouts.work()));
     try {
-      return unit.shared.coordinators.call(Verb.ADD_BRANCH, Routes.groupOf(unit.gtrid))
-          .answeredBy(unit.deadline).send(request, Deadlines.left(giveUp)).getBranch();
+      return shared.coordinators.call(Verb.ADD_BRANCH, Routes.groupOf(state.gtrid))
+          .answeredBy(state.deadline).send(request, Deadlines.left(giveUp)).getBranch();
     } catch (CallFailure failure) {
       if (failure.code() == Status.Code.UNIMPLEMENTED
           || failure.detail().getReason() == Reason.REASON_UNKNOWN_RESOURCE) {
         return null;
       }
-      throw Failures.notAdded(failure, unit.gtrid, branch.resource());
+      throw Failures.notAdded(failure, state.gtrid, branch.resource());
     }
   }
 
-  private static RegisteredBranch atAgent(Unit unit, OwnBranch branch, Finisher finisher) {
+  private RegisteredBranch atAgent(Finisher finisher) {
     try {
-      EnlistReply reply = unit.shared.agents.first(unit.gtrid, branch.resource(), Verb.ENLIST,
-          EnlistRequest.newBuilder().setGtrid(unit.gtrid).setToken(unit.token)
+      EnlistReply reply = shared.agents.first(state.gtrid, branch.resource(), Verb.ENLIST,
+          EnlistRequest.newBuilder().setGtrid(state.gtrid).setToken(state.token)
               .setResource(branch.resource()).setOpenId(UUID.randomUUID().toString())
-              .setAppHeld(branch.describe(finisher, false)).build(), unit.deadline).reply();
+              .setAppHeld(branch.describe(finisher, false)).build(), state.deadline).reply();
       return RegisteredBranch.newBuilder().setGid(reply.getGid()).setKind(reply.getKind())
           .setStatements(reply.getStatements()).build();
     } catch (CallFailure failure) {
-      throw Failures.atAgent(failure, unit.gtrid, branch.resource());
+      throw Failures.atAgent(failure, state.gtrid, branch.resource());
     }
   }
 }

@@ -35,6 +35,8 @@ public class RootUnit extends Unit {
   private final List<ConnectionSource> sources;
   private volatile Ending calls; // Set by Begin.
   private volatile boolean jta;
+  private UsageHistory.Start start; // Its first statement, if that has caused a plain Begin.
+  private OwnBranch promoter; // Its first statement promotes the unit.
   private OnePhaseCommit onePhase;
   private List<Ticket> tickets;
 
@@ -44,7 +46,7 @@ public class RootUnit extends Unit {
     this.options = options;
     this.sources = sources;
     if (!options.timeout().isZero()) {
-      deadline = Deadlines.after(options.timeout());
+      state.deadline = Deadlines.after(options.timeout());
     }
   }
 
@@ -75,7 +77,7 @@ public class RootUnit extends Unit {
         && !options.serializable() && options.protocol() != CommitProtocol.THREE_PHASE;
   }
 
-  @Override
+  /** Whether the next connection to be used runs its database's own transaction. */
   boolean keepsNextConnectionLocal() {
     return isLocalFirst() && calls == null && own.used().isEmpty();
   }
@@ -86,6 +88,22 @@ public class RootUnit extends Unit {
     if (!options.key().isEmpty() || !options.resources().isEmpty()) {
       ensureBegun();
     }
+  }
+
+  @Override
+  void beginAtFirstUse(OwnBranch branch, String sql) {
+    if (keepsNextConnectionLocal()) {
+      branch.beginUnpromoted();
+      return;
+    }
+    if (isLocalFirst()) {
+      promoter = branch;
+      ensureBegun();
+    } else if (state.gtrid.isEmpty()) {
+      start = UsageHistory.Start.of(branch.lease().source(), sql);
+      ensureBegun();
+    }
+    beginBranch(branch);
   }
 
   @Override
@@ -104,17 +122,19 @@ public class RootUnit extends Unit {
   }
 
   private void sendBegin() {
-    List<OwnBranch> taken = own.toRegister();
+    List<OwnBranch> taken = own.all().stream().filter(this::isRegisteredByBegin).toList();
     // A one-phase gtrid loses presumed abort, so it is requested only where it can be used.
     boolean mayUseOnePhase = options.onePhase() && !isLocalFirst() && !options.serializable()
-        && options.key().isEmpty() && options.resources().isEmpty() && !exported && !locking
-        && taken.size() == 1 && taken.get(0).mayCommitInOnePhase() && !own.expectsMore();
-    Beginning beginning = new Beginning(this, taken, mayUseOnePhase);
+        && options.key().isEmpty() && options.resources().isEmpty() && !state.exported
+        && !state.locking && taken.size() == 1 && taken.get(0).mayCommitInOnePhase()
+        && (start == null || !shared.usage.usedSeveral(start));
+    Beginning beginning = new Beginning(shared, options, isolation(), isLocalFirst(),
+        state.deadline, taken, mayUseOnePhase);
     BeginReply reply = beginning.obtain();
-    token = reply.getToken();
-    traceparent = beginning.traceparent();
-    deadline = deadline.minimum(Deadline.after(reply.getRemainingMs(), MILLISECONDS));
-    gtrid = reply.getGtrid(); // After the deadline, which a closing client then relies on.
+    state.token = reply.getToken();
+    state.traceparent = beginning.traceparent();
+    state.deadline = state.deadline.minimum(Deadline.after(reply.getRemainingMs(), MILLISECONDS));
+    state.gtrid = reply.getGtrid(); // After the deadline, which a closing client then relies on.
     calls = new Ending(shared, beginning, reply, options.waitApplied());
     beginning.check(reply);
     int planned = options.resources().size();
@@ -123,7 +143,15 @@ public class RootUnit extends Unit {
       RegisteredBranch branch = reply.getBranches(planned + i);
       taken.get(i).register(branch.getGid(), branch.getKind(), branch.getStatements());
     }
-    own.promote(taken);
+    // Promotes the local transaction, and meanwhile begins the branch that needs it.
+    shared.background.together(
+        taken.stream().filter(branch -> branch.isLocal() || branch == promoter).toList(),
+        Unit::beginRegistered);
+  }
+
+  private boolean isRegisteredByBegin(OwnBranch branch) {
+    return branch.isLocal() ? !branch.isKeptReadOnly()
+        : branch.isWaiting() && !(isLocalFirst() && branch.lease().asksForReadOnly());
   }
 
   @Override
@@ -133,12 +161,14 @@ public class RootUnit extends Unit {
     }
     if (!options.key().isEmpty() && own.used().isEmpty() && agentWork.isEmpty()
         && !own.all().isEmpty()) {
-      own.begin(own.all().get(0)); // The key is logged only if a branch is prepared.
+      beginBranch(own.all().get(0)); // The key is logged only if a branch is prepared.
     }
-    own.learnUsage();
+    if (start != null) {
+      shared.usage.learn(start, own.used().size() > 1);
+    }
     List<OwnBranch> used = own.used();
-    if (calls.allowsOnePhase() && used.size() == 1 && agentWork.isEmpty() && !exported && !locking
-        && used.get(0).checkForOnePhase()) {
+    if (calls.allowsOnePhase() && used.size() == 1 && agentWork.isEmpty() && !state.exported
+        && !state.locking && used.get(0).checkForOnePhase()) {
       OnePhaseCommit attempt = new OnePhaseCommit(shared, calls, used.get(0), own.tickets());
       if (attempt.ask()) {
         onePhase = attempt;
@@ -154,7 +184,7 @@ public class RootUnit extends Unit {
   void complete() {
     if (calls == null) {
       commitLocalTransactions();
-      result = new Result(gtrid, Outcome.COMMITTED, true, List.of(), Replies.NO_ABORT, false);
+      result = new Result(state.gtrid, Outcome.COMMITTED, true, List.of(), Replies.NO_ABORT, false);
       return;
     }
     if (onePhase != null) {
@@ -162,11 +192,15 @@ public class RootUnit extends Unit {
     } else {
       Result decided = sendCommit(Set.of());
       own.apply(decided);
-      result = decided.committed() ? new Confirmation(this, decided).await(this::sendCommit)
-          : decided;
+      result = decided.committed() ? confirm(decided) : decided;
     }
     Verdict.requireCommitted(result, onePhase == null ? null : onePhase.failure(),
         () -> Confirmation.heuristic(shared, result));
+  }
+
+  private Result confirm(Result decided) {
+    return new Confirmation(shared, own, decided)
+        .await(state.locking, options.waitApplied(), this::sendCommit);
   }
 
   /** Without a Begin it has at most one. */
@@ -180,7 +214,7 @@ public class RootUnit extends Unit {
   }
 
   final void failCommit(AbortedException failure) {
-    result = Replies.aborted(gtrid, failure.abort());
+    result = Replies.aborted(state.gtrid, failure.abort());
     throw failure;
   }
 
@@ -188,9 +222,9 @@ public class RootUnit extends Unit {
     try {
       CommitReply reply = calls.commit(tickets, committed, commitTimeout(), answer -> false);
       own.all().forEach(branch -> Replies.passEvidence(reply.getPendingList(), branch));
-      return Replies.of(gtrid, reply);
+      return Replies.of(state.gtrid, reply);
     } catch (CallFailure failure) {
-      throw Failures.unknown(gtrid, failure.getMessage());
+      throw Failures.unknown(state.gtrid, failure.getMessage());
     }
   }
 
@@ -200,7 +234,7 @@ public class RootUnit extends Unit {
 
   @Override
   void abort() {
-    Result reply = Replies.aborted(gtrid, new Abort(AbortCause.CLIENT_ROLLBACK, ""));
+    Result reply = Replies.aborted(state.gtrid, new Abort(AbortCause.CLIENT_ROLLBACK, ""));
     if (calls != null) {
       boolean prepared = own.all().stream().anyMatch(OwnBranch::isPrepared);
       try {
@@ -216,13 +250,13 @@ public class RootUnit extends Unit {
     }
     // Without a Commit, an expired outcome can only have been an abort.
     noteRollback(
-        reply.outcome() == Outcome.EXPIRED ? Replies.aborted(gtrid, reply.abort()) : reply);
+        reply.outcome() == Outcome.EXPIRED ? Replies.aborted(state.gtrid, reply.abort()) : reply);
   }
 
   /** Repeats the Rollback, because the next attempt can't begin while this one has the key. */
   private void releaseKey() {
     try {
-      calls.rollBack(Deadlines.left(deadline));
+      calls.rollBack(Deadlines.left(state.deadline));
     } catch (CallFailure failure) {
       leaveToDeadline(failure);
     }

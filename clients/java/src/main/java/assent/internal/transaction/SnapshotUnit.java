@@ -1,6 +1,7 @@
 package assent.internal.transaction;
 
 import assent.AbortedException;
+import assent.BranchOptions;
 import assent.CommitProtocol;
 import assent.InvalidRequestException;
 import assent.OutcomeUnknownException;
@@ -19,6 +20,8 @@ public final class SnapshotUnit extends RootUnit {
     if (!options.key().isEmpty() || options.protocol() != CommitProtocol.TWO_PHASE) {
       throw new InvalidRequestException("a snapshot takes no key or protocol");
     }
+    own.refuseAll("a snapshot can't use a JDBC connection: read with Transaction.execute");
+    agentWork.setDefaults(BranchOptions.READ_ONLY);
   }
 
   @Override

@@ -20,8 +20,8 @@ public final class TestModeUnit extends RootUnit {
 
   @Override
   void ensureBegun() {
-    if (gtrid.isEmpty()) {
-      gtrid = "test-" + UUID.randomUUID();
+    if (state.gtrid.isEmpty()) {
+      state.gtrid = "test-" + UUID.randomUUID();
     }
   }
 
@@ -34,7 +34,7 @@ public final class TestModeUnit extends RootUnit {
         failCommit(failure);
       } else if (failure != null) {
         throw new HeuristicException("the test mode is not atomic: " + used.get(0).resource()
-            + " has committed, and then " + failure.getMessage(), gtrid, false, failure);
+            + " has committed, and then " + failure.getMessage(), state.gtrid, false, failure);
       }
     }
   }

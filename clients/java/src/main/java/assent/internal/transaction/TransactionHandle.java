@@ -12,28 +12,29 @@ import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/** The public view of a unit. */
-record TransactionHandle(Unit unit) implements Transaction {
+/** The public view of a unit. {@code ensureBegun} obtains the gtrid at the first use. */
+record TransactionHandle(Shared shared, UnitState state, AgentWork agentWork, Runnable ensureBegun)
+    implements Transaction {
   @Override
   public String gtrid() {
-    if (unit.gtrid.isEmpty() && !unit.hasEnded()) {
+    if (state.gtrid.isEmpty() && !state.hasEnded()) {
       begun(() -> null);
     }
-    return unit.gtrid;
+    return state.gtrid;
   }
 
   @Override
   public String context() {
-    unit.exported = true;
-    unit.remoteWork.incrementAndGet();
-    return begun(() -> new TransactionContext(unit.gtrid,
-        Deadlines.left(unit.deadline).toMillis(), unit.token).text());
+    state.exported = true;
+    state.remoteWork.incrementAndGet();
+    return begun(() -> new TransactionContext(state.gtrid,
+        Deadlines.left(state.deadline).toMillis(), state.token).text());
   }
 
   @Override
   public String traceparent() {
     gtrid(); // The reply to Begin has it.
-    return unit.traceparent;
+    return state.traceparent;
   }
 
   @Override
@@ -63,35 +64,35 @@ record TransactionHandle(Unit unit) implements Transaction {
 
   @Override
   public void open(String resource, BranchOptions options) {
-    begun(() -> unit.agentWork.open(resource, options));
+    begun(() -> agentWork.open(resource, options));
   }
 
   @Override
   public long lock(LockRequest request) {
-    unit.locking = true;
-    return begun(() -> LeasedLock.request(unit.shared, request,
-        LockOwner.newBuilder().setGtrid(unit.gtrid).build(), unit.token).getToken());
+    state.locking = true;
+    return begun(() -> LeasedLock.request(shared, request,
+        LockOwner.newBuilder().setGtrid(state.gtrid).build(), state.token).getToken());
   }
 
   @Override
   public void setRollbackOnly() {
-    unit.setRollbackOnly();
+    state.setRollbackOnly();
   }
 
   private AgentBranch branch(String resource) {
-    unit.remoteWork.incrementAndGet();
-    return unit.agentWork.branch(resource);
+    state.remoteWork.incrementAndGet();
+    return agentWork.branch(resource);
   }
 
   private <T> T begun(Supplier<T> operation) {
-    return unit.work(() -> {
-      unit.ensureBegun();
+    return state.work(() -> {
+      ensureBegun.run();
       return operation.get();
     });
   }
 
   @Override
   public String toString() {
-    return unit.toString();
+    return state.toString();
   }
 }

@@ -9,14 +9,12 @@ import assent.AssentException;
 import assent.BranchCause;
 import assent.InvalidRequestException;
 import assent.Result;
-import assent.StatementException;
 import assent.Transaction;
 import assent.internal.branch.OwnBranch;
 import assent.internal.drivers.DatabaseErrors;
-import assent.internal.transport.Deadlines;
+import assent.internal.transaction.UnitState.Phase;
 import assent.internal.values.Causes;
 import assent.v1.Common.Finisher;
-import assent.v1.TransactionServiceOuterClass.RollbackRequest;
 import io.grpc.Deadline;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -33,9 +31,6 @@ import javax.sql.DataSource;
  * work in a unit, and one ends it.
  */
 public abstract class Unit implements Admission.Activity {
-  /** The last three are final. A finished join is UNKNOWN, because its caller decides later. */
-  public enum Phase { ACTIVE, ROLLBACK_ONLY, PREPARING, ROLLING_BACK, COMMITTED, ABORTED, UNKNOWN }
-
   /** Is told when the calling thread's association with a unit of one client changes. */
   public interface Listener {
     void entered(Unit unit);
@@ -47,19 +42,10 @@ public abstract class Unit implements Admission.Activity {
   private static final ThreadLocal<Unit> CURRENT = new ThreadLocal<>();
 
   final Shared shared;
-  final Enlistments own = new Enlistments(this);
-  final AgentWork agentWork = new AgentWork(this);
-  volatile String gtrid = "";
-  volatile String token = "";
-  volatile String traceparent = "";
-  volatile Deadline deadline = Deadlines.after(Duration.ofDays(1));
+  final UnitState state = new UnitState(this::doomed);
+  final Enlistments own;
+  final AgentWork agentWork;
   volatile Result result;
-  /** Its context may have reached another service. */
-  volatile boolean exported;
-  /** Counts the calls that may have led to work elsewhere: in another service, or at an agent. */
-  final AtomicInteger remoteWork = new AtomicInteger();
-  /** It has requested a named lock. */
-  volatile boolean locking;
 
   private final Set<Unit> openUnits;
   private final List<Listener> listeners;
@@ -68,14 +54,9 @@ public abstract class Unit implements Admission.Activity {
   /** The thread that began it, or the last one that resumed it if JTA demarcates it. */
   private volatile Thread owner = Thread.currentThread();
   private final Callbacks callbacks = new Callbacks();
-  private final Transaction transaction = new TransactionHandle(this);
-  private final AtomicInteger operations = new AtomicInteger();
-  private final AtomicReference<Throwable> doom = new AtomicReference<>(); // The first failure.
+  private final Transaction transaction;
   private final AtomicReference<Thread> endedBy = new AtomicReference<>();
   private final ReentrantLock ending = new ReentrantLock(); // Excludes the timeout.
-  private volatile Phase phase = Phase.ACTIVE;
-  private volatile boolean rollbackOnly;
-  private volatile boolean sealed;
   private boolean abortDone;
   /** The thread that ends it was associated with it. */
   private boolean endedFromInside;
@@ -86,6 +67,9 @@ public abstract class Unit implements Admission.Activity {
     this.shared = shared;
     this.openUnits = openUnits;
     this.listeners = listeners;
+    own = new Enlistments(state, shared.background);
+    agentWork = new AgentWork(shared, state, own);
+    transaction = new TransactionHandle(shared, state, agentWork, this::ensureBegun);
   }
 
   /** The calling thread's unit, or null. */
@@ -127,15 +111,13 @@ public abstract class Unit implements Admission.Activity {
     return "";
   }
 
-  /** Whether the next connection to be used runs its database's own transaction. */
-  boolean keepsNextConnectionLocal() {
-    return false;
-  }
-
   /** Whether it begins without a coordinator, and is promoted when it needs one. */
   public boolean isLocalFirst() {
     return false;
   }
+
+  /** Begins a waiting branch, under the lock of the enlistments. */
+  abstract void beginAtFirstUse(OwnBranch branch, String sql);
 
   /** Prepares the own connections. A failure is thrown, or left in their guards. */
   void prepare() {
@@ -161,6 +143,46 @@ public abstract class Unit implements Admission.Activity {
     }
   }
 
+  /** Begins the branch if it has not begun. The SQL is that of its first statement, or empty. */
+  public final void start(OwnBranch branch, String sql) {
+    own.ifWaiting(branch, () -> beginAtFirstUse(branch, sql));
+  }
+
+  /** Registers the branch, unless Begin has done that, and begins it. */
+  final void beginBranch(OwnBranch branch) {
+    String resource = branch.resource();
+    if (agentWork.uses(resource)) {
+      throw new InvalidRequestException(resource + " has a branch at its agent in this "
+          + "transaction, which a JDBC connection would not see: use only one of the two");
+    }
+    if (branch.gid().isEmpty()) {
+      if (isLocalFirst() && branch.lease().asksForReadOnly()) {
+        branch.beginUnpromoted(); // Its server may be a standby, which has no branches.
+        if (branch.isKeptReadOnly()) {
+          return;
+        }
+      }
+      Finisher finisher =
+          new Registration(shared, state, joinId(), branch).register(finisherOf(branch));
+      if (finisher != Finisher.FINISHER_APP) {
+        own.lent().remove(branch);
+      }
+    }
+    beginRegistered(branch);
+  }
+
+  static void beginRegistered(OwnBranch branch) {
+    if (branch.isLocal()) {
+      branch.promote();
+    } else {
+      branch.begin();
+    }
+  }
+
+  public UnitState state() {
+    return state;
+  }
+
   public Transaction transaction() {
     return transaction;
   }
@@ -171,15 +193,6 @@ public abstract class Unit implements Admission.Activity {
 
   public Enlistments enlistments() {
     return own;
-  }
-
-  public Deadline deadline() {
-    return deadline;
-  }
-
-  /** If it has changed since a savepoint, a rollback to that can't undo all the work. */
-  public int remoteWork() {
-    return remoteWork.get();
   }
 
   /** Whether an error has already ruled out the commit. */
@@ -214,14 +227,10 @@ public abstract class Unit implements Admission.Activity {
 
   @Override
   public long nanosToWait(Deadline grace, Duration commitTimeout) {
-    if (!gtrid.isEmpty() && (isEnding() || !isDemarcatedByJta())) {
-      return deadline.timeRemaining(NANOSECONDS) + commitTimeout.toNanos();
+    if (!state.gtrid.isEmpty() && (isEnding() || !isDemarcatedByJta())) {
+      return state.deadline.timeRemaining(NANOSECONDS) + commitTimeout.toNanos();
     }
     return isSuspended() && !owner.isAlive() ? 0 : grace.timeRemaining(NANOSECONDS);
-  }
-
-  public boolean hasEnded() {
-    return phase.compareTo(Phase.COMMITTED) >= 0;
   }
 
   private boolean isEnding() {
@@ -230,63 +239,6 @@ public abstract class Unit implements Admission.Activity {
 
   public boolean wasEndedByThisThread() {
     return endedBy.get() == Thread.currentThread();
-  }
-
-  public Phase phase() {
-    Phase now = phase;
-    return now == Phase.ACTIVE && cannotCommit() ? Phase.ROLLBACK_ONLY : now;
-  }
-
-  private boolean cannotCommit() {
-    return rollbackOnly || doom.get() != null || deadline.isExpired();
-  }
-
-  public void setRollbackOnly() {
-    rollbackOnly = true;
-    if (phase != Phase.ACTIVE && phase != Phase.ROLLING_BACK && phase != Phase.ABORTED) {
-      throw new IllegalStateException(this + " can't be marked for rollback: it is " + phase);
-    }
-  }
-
-  /** Prevents the commit, and further work. */
-  public void fail(Throwable error) {
-    if (!sealed) {
-      doom.compareAndSet(null, error);
-    }
-  }
-
-  /** A failure of the operation prevents the commit, even if the application catches it. */
-  public <T, E extends Exception> T work(Operation<T, E> operation) throws E {
-    operations.incrementAndGet(); // Before the check, so that a commit can't miss it.
-    try {
-      checkOpen();
-      return operation.run();
-    } catch (StatementException undone) {
-      throw undone;
-    } catch (Exception | Error e) {
-      fail(e);
-      throw e;
-    } finally {
-      operations.decrementAndGet();
-    }
-  }
-
-  void checkOpen() {
-    if (!sealed && deadline.isExpired()) {
-      fail(timedOut());
-    }
-    if (doom.get() != null) {
-      throw doomed();
-    }
-    if (sealed) {
-      throw new InvalidRequestException(
-          this + " has ended and accepts no more work: begin another");
-    }
-  }
-
-  private AbortedException timedOut() {
-    return new AbortedException(gtrid,
-        new Abort(AbortCause.DEADLINE_PASSED, "its timeout has expired"), null);
   }
 
   /** Commits the transaction, or finishes the join. Throws unless the work counts. */
@@ -309,9 +261,9 @@ public abstract class Unit implements Admission.Activity {
    */
   public final void rollBack(Throwable error) {
     claimEnd();
-    rollbackOnly = true;
+    state.beginRollback();
     if (error != null) {
-      fail(error);
+      state.fail(error);
     }
     end(this::abortOnce);
     // The waiting statement was cancelled, and only the coordinator knows why.
@@ -323,20 +275,20 @@ public abstract class Unit implements Admission.Activity {
 
   /** Frees the locks of a unit whose deadline has passed. Its owner still has to end it. */
   final void expire() {
-    stop(timedOut());
+    stop(state.timedOut());
   }
 
   /** Likewise, when its client closes. */
   final void stopForClose() {
-    stop(new AbortedException(gtrid,
+    stop(new AbortedException(state.gtrid,
         new Abort(AbortCause.CLIENT_ROLLBACK, "its AssentClient was closed"), null));
   }
 
   private void stop(AbortedException cause) {
     if (ending.tryLock()) {
       try {
-        if (!sealed) {
-          fail(cause);
+        if (!state.isSealed()) {
+          state.fail(cause);
           abortOnce();
           shared.admission.leave(this);
         }
@@ -355,23 +307,23 @@ public abstract class Unit implements Admission.Activity {
   /** Flushes the persistence contexts that are new since the last call. A failure is final. */
   public final void flushEarly() {
     try {
-      for (Runnable flush; !isEnding() && !cannotCommit()
+      for (Runnable flush; !isEnding() && !state.cannotCommit()
           && (flush = callbacks.takeFlush()) != null;) {
         flush.run();
       }
     } catch (RuntimeException e) {
-      fail(e);
+      state.fail(e);
     }
   }
 
   private void beforeCompletion() {
     Unit outer = swap(this);
     try {
-      for (Callbacks.Callback next; !cannotCommit() && (next = callbacks.next()) != null;) {
+      for (Callbacks.Callback next; !state.cannotCommit() && (next = callbacks.next()) != null;) {
         next.beforeCompletion().run();
       }
     } catch (Exception | Error e) {
-      fail(e);
+      state.fail(e);
     } finally {
       if (outer != this) {
         swap(outer);
@@ -389,16 +341,16 @@ public abstract class Unit implements Admission.Activity {
         try {
           way.run();
         } finally {
-          sealed = true;
+          state.seal();
           own.release();
         }
       });
     } catch (AbortedException e) {
-      own.throwIfEscaped(doom.get());
+      own.throwIfEscaped(state.firstFailure());
       throw e;
     } finally {
       openUnits.remove(this);
-      phase = finalPhase();
+      state.setPhase(finalPhase());
       ending.unlock();
       if (current() == this) {
         swap(null);
@@ -406,14 +358,14 @@ public abstract class Unit implements Admission.Activity {
       if (interrupted) {
         Thread.currentThread().interrupt();
       }
-      callbacks.afterCompletion(phase);
+      callbacks.afterCompletion(state.phase());
       shared.admission.leave(this);
     }
-    own.throwIfEscaped(doom.get());
+    own.throwIfEscaped(state.firstFailure());
   }
 
   private Phase finalPhase() {
-    if (own.hasEscaped(doom.get()) || result != null && result.heuristic()) {
+    if (own.hasEscaped(state.firstFailure()) || result != null && result.heuristic()) {
       return Phase.UNKNOWN;
     }
     if (result != null && result.committed()) {
@@ -424,33 +376,31 @@ public abstract class Unit implements Admission.Activity {
   }
 
   private boolean prepareOrAbort() {
-    phase = Phase.PREPARING;
-    if (deadline.isExpired()) {
-      fail(timedOut());
-    }
-    sealed = true;
+    state.setPhase(Phase.PREPARING);
+    state.failIfExpired();
+    state.seal();
     own.seal();
     try {
-      if (operations.get() > 0) {
-        throw new AbortedException(gtrid, new Abort(AbortCause.CLIENT_ROLLBACK, "",
+      if (state.hasRunningOperation()) {
+        throw new AbortedException(state.gtrid, new Abort(AbortCause.CLIENT_ROLLBACK, "",
             BranchCause.STATEMENT_RUNNING, "", "an operation was still running"), null);
       }
-      if (!rollbackOnly && doom.get() == null && own.failure(false) == null) {
+      if (!state.isRollbackOnly() && state.firstFailure() == null && own.failure(false) == null) {
         prepare();
         if (own.failure(false) == null) {
           return true;
         }
       }
     } catch (RuntimeException | Error e) {
-      doom.compareAndSet(null, e);
+      state.failPrepare(e);
     }
-    phase = Phase.ROLLING_BACK;
+    state.setPhase(Phase.ROLLING_BACK);
     abortOnce();
     return false;
   }
 
   private void abortOnce() {
-    sealed = true;
+    state.seal();
     if (!abortDone) {
       abortDone = true;
       if (!endedFromInside || threads.get() > 1) {
@@ -463,12 +413,12 @@ public abstract class Unit implements Admission.Activity {
 
   /** The first failure; null if the unit was only asked to roll back. */
   final Throwable failure() {
-    return doom.get() != null ? doom.get() : own.failure(false);
+    return state.firstFailure() != null ? state.firstFailure() : own.failure(false);
   }
 
   /** The failure as an abort; null if it is the application's own. */
   final AbortedException abortCause() {
-    Throwable first = doom.get();
+    Throwable first = state.firstFailure();
     AbortedException inDatabase = own.failure(Causes.find(first, SQLException.class) != null);
     AbortedException wrapped = Causes.find(first, AbortedException.class);
     return wrapped != null ? wrapped : inDatabase;
@@ -491,7 +441,8 @@ public abstract class Unit implements Admission.Activity {
   private AssentException doomed() {
     Throwable failure = failure();
     if (result != null && !result.aborted()) {
-      return Failures.unknown(gtrid, "it was to be rolled back, but it is " + result.outcome());
+      return Failures.unknown(state.gtrid,
+          "it was to be rolled back, but it is " + result.outcome());
     }
     if (wasDeadlockVictim()) {
       return Failures.aborted(result, failure);
@@ -499,17 +450,13 @@ public abstract class Unit implements Admission.Activity {
     String why = failure == null ? "it was marked for rollback"
         : failure instanceof AssentException ? failure.getMessage() : failure.toString();
     AbortedException cause = abortCause();
-    return new AbortedException(this + " is rolled back: " + why, gtrid,
+    return new AbortedException(this + " is rolled back: " + why, state.gtrid,
         cause == null ? new Abort(AbortCause.CLIENT_ROLLBACK, why) : cause.abort(),
         cause != null && cause.retryable(), failure);
   }
 
-  final RollbackRequest.Builder rollbackRequest() {
-    return RollbackRequest.newBuilder().setGtrid(gtrid).setToken(token);
-  }
-
   @Override
   public String toString() {
-    return gtrid.isEmpty() ? "the transaction" : "transaction " + gtrid;
+    return state.toString();
   }
 }

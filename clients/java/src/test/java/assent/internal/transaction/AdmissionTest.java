@@ -25,8 +25,8 @@ final class AdmissionTest {
     unit.beginForJta();
     unit.callbacks().add(new Callbacks.Callback(() -> {}, phase -> {
       if (hasGtrid) {
-        unit.deadline = Deadlines.after(brief);
-        unit.gtrid = "g";
+        unit.state.deadline = Deadlines.after(brief);
+        unit.state.gtrid = "g";
       }
       CompletableFuture.runAsync(client::close).join();
     }), false);
