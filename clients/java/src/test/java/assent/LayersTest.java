@@ -6,6 +6,9 @@ import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.lang.syntax.ArchRuleDefinition;
 import com.tngtech.archunit.library.Architectures;
+import com.tngtech.archunit.library.dependencies.SliceAssignment;
+import com.tngtech.archunit.library.dependencies.SliceIdentifier;
+import com.tngtech.archunit.library.dependencies.SlicesRuleDefinition;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -41,6 +44,23 @@ final class LayersTest {
           .mayOnlyAccessLayers(LAYERS.subList(i, LAYERS.size()).toArray(String[]::new));
     }
     rule.check(CLASSES);
+  }
+
+  /** A nested class counts as part of its top-level class. */
+  @Test
+  void transactionLayerHasNoCycle() {
+    SlicesRuleDefinition.slices().assignedFrom(new SliceAssignment() {
+      @Override
+      public SliceIdentifier getIdentifierOf(JavaClass type) {
+        return layerOf(type).equals("transaction")
+            ? SliceIdentifier.of(type.getName().split("\\$")[0]) : SliceIdentifier.ignore();
+      }
+
+      @Override
+      public String getDescription() {
+        return "the top-level classes of the transaction layer";
+      }
+    }).should().beFreeOfCycles().check(CLASSES);
   }
 
   @Test
