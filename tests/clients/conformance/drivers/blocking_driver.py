@@ -45,6 +45,12 @@ class Pool:
                 connection.close()
 
 
+def first_field(cursor: Any, sql: str, parameters: Sequence[str] = ()) -> Optional[str]:
+    cursor.execute(sql, parameters or None)
+    row = cursor.fetchone() if cursor.description else None
+    return str(row[0]) if row else None
+
+
 class Driver:
     """Each method do_OP serves the command OP."""
 
@@ -52,8 +58,14 @@ class Driver:
         self.opened = ExitStack()
         self.thread = ThreadPoolExecutor(1)
         self.closer: Any = None
+        self.bodies: List[Any] = []  # The arguments of the running bodies, outermost first.
         self.late: List[str] = []  # The resources that their first query enlists.
         self.last_error: BaseException = RuntimeError("no command has failed")
+
+    @property
+    def tx(self) -> assent.Transaction:
+        tx: assent.Transaction = self.bodies[-1]
+        return tx
 
     def serve(self, op: str, **arguments: Any) -> None:
         method = getattr(self, f"do_{op}")
@@ -64,15 +76,18 @@ class Driver:
             send_error(error)
 
     def body(self, tx: Any, named: bool = True) -> Any:
-        self.tx: assent.Transaction = tx
-        announce(tx, named)
-        while (command := receive())["op"] != "return":
-            if command["op"] == "throw":
-                raise RuntimeError("the body failed")
-            if command["op"] == "rethrow":
-                raise self.last_error
-            self.serve(**command)
-        return command["value"]
+        self.bodies.append(tx)
+        try:
+            announce(self.tx if named else None, named)
+            while (command := receive())["op"] != "return":
+                if command["op"] == "throw":
+                    raise RuntimeError("the body failed")
+                if command["op"] == "rethrow":
+                    raise self.last_error
+                self.serve(**command)
+            return command["value"]
+        finally:
+            self.bodies.pop()
 
     def do_connect(self, **command: Any) -> None:
         with suppress(pymysql.Error):  # It may be closed already.
@@ -176,9 +191,7 @@ class Driver:
             self.tx.enlist(resource, self.own[resource])
             self.late.remove(resource)
         with self.own[resource].cursor() as cursor:
-            cursor.execute(sql, parameters or None)
-            row = cursor.fetchone() if cursor.description else None
-        return str(row[0]) if row else None
+            return first_field(cursor, sql, parameters)
 
     def do_end_locally(self, resource: str, commit: bool) -> None:
         getattr(self.own[resource], "commit" if commit else "rollback")()
@@ -195,7 +208,7 @@ class Driver:
         self.thread.submit(lambda: context.run(self.do_query, resource, sql)).result()
 
     def do_lock(self, name: str, wait_ms: int = 0, shared: bool = False) -> int:
-        if assent.current():
+        if self.bodies:
             return self.tx.lock(name, wait=wait_ms / 1000, shared=shared)
         self.lock = self.client.lock(name, wait=wait_ms / 1000, shared=shared).acquire()
         return self.lock.token
@@ -227,8 +240,11 @@ def interrupt(*_: object) -> None:
     raise KeyboardInterrupt
 
 
-if __name__ == "__main__":
+def main(driver: Driver) -> None:
     signal.signal(signal.SIGINT, interrupt)
-    driver = Driver()
     while True:
         driver.serve(**receive())
+
+
+if __name__ == "__main__":
+    main(Driver())

@@ -1,4 +1,4 @@
-"""What the two Python drivers share: the line protocol and the translation of arguments."""
+"""The common code of the Python drivers: the line protocol and the translation of arguments."""
 import json
 import os
 import sys
