@@ -1,4 +1,5 @@
-// The conformance driver of the Node.js client, with pg and mysql2. See ../README.md.
+// The conformance driver of the Node.js client, with pg and mysql2. With the argument "scope" it uses
+// client.scope on their pools. See ../README.md.
 'use strict';
 const {AsyncResource} = require('node:async_hooks');
 const {readFileSync, writeFileSync} = require('node:fs');
@@ -8,12 +9,14 @@ const mysql = require('mysql2/promise');
 const pg = require('pg');
 const {Client, currentTransaction, decimal} = require('../../../../clients/node');
 
+const SCOPES = process.argv[2] === 'scope';
 const PATIENCE_MS = 60000;
 const KINDS = {ABORTED: 'aborted', UNKNOWN_OUTCOME: 'unknown', ATOMICITY_VIOLATED: 'violated', KEY_IN_USE: 'key_in_use'};
 
 const lines = createInterface({input: process.stdin})[Symbol.asyncIterator]();
 const outsideBodies = AsyncResource.bind((work) => work());
 let client, connections, cancellation, lastError, lock, pooled, task, view;
+let scope;  // The arguments of the innermost scope's function.
 let late = new Set();  // The resources that their first query enlists.
 
 const send = (reply) => console.log(JSON.stringify(reply, (_, value) => typeof value === 'bigint' ? Number(value) : value));
@@ -39,7 +42,11 @@ async function query({resource, sql, parameters}) {
   const tx = currentTransaction();
   if (tx && late.delete(resource)) await tx.enlist(resource, connections[resource]);
   // pg's pool.query() discards its connection after any error.
-  const result = await (tx && tx.connections[resource] || connections[resource]).query(sql, parameters);
+  return firstField(tx && tx.connections[resource] || connections[resource], {resource, sql, parameters});
+}
+
+async function firstField(connection, {resource, sql, parameters}) {
+  const result = await connection.query(sql, parameters);
   const rows = resource === 'bank_pg' ? result.rows : result[0];
   return rows && rows[0] ? String(Object.values(rows[0])[0]) : null;
 }
@@ -61,8 +68,8 @@ const commands = {
       ...lend && {heldSessionsMax: lend.held_max, holdForMs: lend.hold_ms},
       ...tls && {tls: {ca: readFileSync(tls.ca_file), cert: readFileSync(tls.cert_file), key: readFileSync(tls.key_file)}},
     });
-    pooled = pool || lend;
-    const size = lend ? lend.size : 1;
+    pooled = pool || lend || SCOPES;
+    const size = lend ? lend.size : pool ? 1 : 4;
     connections = pooled ?
       {bank_pg: new pg.Pool({connectionString: postgresql, max: size}),
         bank_my: mysql.createPool({...mariadb, connectionLimit: size})} :
@@ -115,7 +122,13 @@ const commands = {
   query,
   async end_locally({resource, commit}) { await connections[resource][commit ? 'commit' : 'rollback'](); },
   async nested({resource, sql, commit}) {
-    for (const text of ['BEGIN', sql, commit ? 'COMMIT' : 'ROLLBACK']) await query({resource, sql: text});
+    const run = (text) => this.query({resource, sql: text});
+    await run('BEGIN');
+    await run(sql).catch(async (error) => {
+      await run('ROLLBACK');
+      throw error;
+    });
+    await run(commit ? 'COMMIT' : 'ROLLBACK');
   },
   spawn({resource}) { task = AsyncResource.bind((sql) => query({resource, sql})); },
   in_task: ({sql}) => task(sql),
@@ -132,6 +145,51 @@ const commands = {
   },
   outcome: async ({gtrid}) => (await client.outcomeOf(gtrid, {waitMs: PATIENCE_MS})).outcome,
 };
+
+async function scopeBody(handles, tx, named) {
+  const outer = scope;
+  scope = {handles, tx};
+  try {
+    if (named) await tx.promote();
+    return await body(named ? tx : {});
+  } finally {
+    scope = outer;
+  }
+}
+
+/** Outside a scope, it borrows a connection, because pg's pool.query() discards its connection after any error. */
+async function borrow(resource, work) {
+  const pool = connections[resource];
+  const connection = await (resource === 'bank_pg' ? pool.connect() : pool.getConnection());
+  try {
+    return await work(connection);
+  } finally {
+    connection.release();
+  }
+}
+
+const scopeCommands = {
+  async transaction({own, key, retry, serializable, local_first: localFirst, timeout_ms: timeoutMs}) {
+    cancellation = new AbortController();
+    await client.scope(pick(own), (handles, tx) => scopeBody(handles, tx, !localFirst), {
+      clientKey: key, attempts: retry ? 100 : 1, signal: cancellation.signal, timeoutMs,
+      isolation: serializable ? 'serializable' : undefined,
+    });
+  },
+  join: ({own, ...options}) => client.scope(pick(own), (handles, tx) => scopeBody(handles, tx, true), options),
+  local: ({resource}) => borrow(resource, async (connection) => {
+    await connection.query('BEGIN');
+    await body({}).finally(() => connection.query('ROLLBACK'));
+  }),
+  query(command) { return scope ? firstField(scope.handles[command.resource], command) : this.bypass(command); },
+  bypass: (command) => borrow(command.resource, (connection) => firstField(connection, command)),
+  async end_locally({resource, commit}) { await scope.handles[resource][commit ? 'commit' : 'rollback'](); },
+  spawn({resource}) {
+    const handle = scope.handles[resource];
+    task = AsyncResource.bind((sql) => firstField(handle, {resource, sql}));
+  },
+};
+if (SCOPES) Object.assign(commands, scopeCommands);
 
 async function serve({op, ...command}) {
   const run = commands[op].bind(commands);
