@@ -25,10 +25,12 @@ type connection struct {
 	pool *sql.DB
 	conn *sql.Conn // Nil if the client takes it from the pool.
 	db   *assentsql.DB
+	open *sql.DB // For scopes: the result of OpenDB.
 }
 
 type driver struct {
-	ctx       context.Context
+	scopes    bool
+	ctx       context.Context // Of the innermost scope, if any.
 	cancel    atomic.Pointer[context.CancelFunc]
 	client    *assent.Client
 	own       map[string]connection
@@ -39,7 +41,11 @@ type driver struct {
 }
 
 func (d *driver) serve(c command) {
-	value, err := d.run(c)
+	run := d.run
+	if d.scopes {
+		run = d.runWithScopes
+	}
+	value, err := run(c)
 	if err != nil {
 		d.lastError = err
 		sendError(err)
@@ -119,6 +125,9 @@ func (d *driver) connect(c command) (err error) {
 		if old.conn != nil {
 			old.conn.Close()
 		}
+		if old.open != nil {
+			old.open.Close()
+		}
 		old.pool.Close()
 	}
 	config := assent.Config{Coordinators: c.Coordinators, ResourceAgentLists: c.Agents,
@@ -128,6 +137,9 @@ func (d *driver) connect(c command) (err error) {
 		config.Timeouts.Promote = time.Duration(c.PromoteMs) * time.Millisecond
 	}
 	poolSize := 1
+	if d.scopes && !c.Pool {
+		c.Pool, poolSize = true, 4
+	}
 	if lend := c.Lend; lend != nil {
 		c.Pool, poolSize, config.Timeouts.Hold = true, lend.Size, time.Duration(lend.HoldMs)*time.Millisecond
 		if config.HeldSessionsMax = lend.HeldMax; lend.HeldMax == 0 {
@@ -143,7 +155,9 @@ func (d *driver) connect(c command) (err error) {
 		return err
 	}
 	postgresql, my := os.Getenv("ASSENT_GO_POSTGRESQL"), c.MariaDB
-	if postgresql == "" {
+	if d.scopes {
+		postgresql = "pgx"
+	} else if postgresql == "" {
 		postgresql = "postgres"
 	}
 	d.own = map[string]connection{}
@@ -158,14 +172,18 @@ func (d *driver) connect(c command) (err error) {
 		if c.Pool {
 			pool.SetMaxOpenConns(poolSize)
 			pool.SetMaxIdleConns(poolSize)
-			d.own[resource] = connection{pool: pool, db: assentsql.New(resource, pool)}
+			if d.scopes {
+				d.own[resource] = connection{pool: pool, open: assentsql.OpenDB(resource, pool)}
+			} else {
+				d.own[resource] = connection{pool: pool, db: assentsql.New(resource, pool)}
+			}
 			continue
 		}
 		conn, err := pool.Conn(d.ctx)
 		if err != nil {
 			return err
 		}
-		d.own[resource] = connection{pool, conn, assentsql.NewConn(resource, conn)}
+		d.own[resource] = connection{pool: pool, conn: conn, db: assentsql.NewConn(resource, conn)}
 	}
 	return nil
 }
@@ -190,7 +208,7 @@ func (d *driver) options(c command) []assent.Option {
 	local := c.LocalFirst && c.Key == "" && !c.Serializable
 	for _, resource := range c.Own {
 		// Using counts a single connection as used. Without it, the first statement enlists the connection.
-		if own := d.own[resource]; !local || own.conn == nil {
+		if own := d.own[resource]; !d.scopes && (!local || own.conn == nil) {
 			options = append(options, assent.Using(own.db))
 		}
 	}
@@ -224,13 +242,20 @@ func (d *driver) transaction(c command) error {
 	if c.Retry {
 		retryFor = patience
 	}
-	err := d.client.Run(ctx, func(tx *assent.Tx) error {
+	body := func(tx *assent.Tx) error {
 		if c.OnePhase || c.LocalFirst {
 			return d.privateBody(tx)
 		}
 		_, err := d.body(tx)
 		return err
-	}, append(d.options(c), assent.RetryFor(retryFor), assent.OnePhase(c.OnePhase), assent.LocalFirst(c.LocalFirst))...)
+	}
+	options := append(d.options(c), assent.RetryFor(retryFor))
+	var err error
+	if d.scopes {
+		err = d.scope(ctx, body, options...)
+	} else {
+		err = d.client.Run(ctx, body, append(options, assent.OnePhase(c.OnePhase), assent.LocalFirst(c.LocalFirst))...)
+	}
 	if errors.Is(err, assent.ErrAlreadyCommitted) {
 		return nil
 	}
@@ -252,8 +277,9 @@ func (d *driver) privateBody(tx *assent.Tx) error {
 }
 
 func (d *driver) serveBody(tx *assent.Tx, started reply) ([]byte, error) {
+	outer := d.tx
 	d.tx = tx
-	defer func() { d.tx = nil }()
+	defer func() { d.tx = outer }()
 	send(started)
 	for {
 		switch c := receive(); c.Op {

@@ -1,4 +1,5 @@
 // The conformance driver of the Go client, with database/sql. See ../../README.md.
+// With the argument "scope" it uses Scope and OpenDB, on pgx. Otherwise it uses Run and handles, and
 // ASSENT_GO_POSTGRESQL names PostgreSQL's driver: "postgres" (lib/pq, the default) or "pgx".
 package main
 
@@ -89,7 +90,7 @@ func sendError(err error) {
 
 func main() {
 	assentsql.WatchPQNotices(pq.NoticeHandler, pq.SetNoticeHandler)
-	d := &driver{ctx: context.Background()}
+	d := &driver{ctx: context.Background(), scopes: len(os.Args) > 1 && os.Args[1] == "scope"}
 	interrupts := make(chan os.Signal, 1)
 	signal.Notify(interrupts, os.Interrupt)
 	go func() {
