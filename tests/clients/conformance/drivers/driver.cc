@@ -1,5 +1,7 @@
-// The conformance driver of libassent, with libpqxx and Connector/C++. See ../README.md.
+// The conformance driver of libassent, with libpqxx and Connector/C++. With the argument "scope",
+// each transaction is a Scope. See ../README.md.
 #include <cppconn/driver.h>
+#include <cppconn/exception.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -19,11 +21,13 @@
 #include <set>
 #include <stdexcept>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
 #include "client/mysqlcppconn.h"
 #include "client/pqxx.h"
+#include "client/scope.h"
 
 namespace assent::client {
 namespace {
@@ -157,9 +161,15 @@ class Connections {
       return commit ? nested.commit() : nested.abort();
     }
     my_->setAutoCommit(false);
-    Query(*my_, text);
-    EndLocally(resource, commit);
+    std::exception_ptr error;
+    try {
+      Query(*my_, text);
+    } catch (const sql::SQLException&) {
+      error = std::current_exception();
+    }
+    EndLocally(resource, commit && !error);
     my_->setAutoCommit(true);
+    if (error) std::rethrow_exception(error);
   }
 
   std::function<void(const std::string&)> Task(const std::string& resource) const {
@@ -234,8 +244,9 @@ ClientOptions OptionsOf(const Json& command) {
 // Lives from one `connect` to the next.
 class Driver {
  public:
-  explicit Driver(const Json& command)
-      : patience_(command.at("work_ms").get<int>()),
+  Driver(const Json& command, bool uses_scopes)
+      : uses_scopes_(uses_scopes),
+        patience_(command.at("work_ms").get<int>()),
         options_(OptionsOf(command)),
         pool_(command),
         client_(Unwrap(Client::Connect(options_))),
@@ -254,6 +265,7 @@ class Driver {
     try {
       const std::string op = command.at("op");
       if (op == "run_batch") return Send(Batch(command));
+      if (op == "transaction" && uses_scopes_) return Send(InScope(command));
       if (op == "transaction" || op == "snapshot") return Send(Transact(command));
       if (op == "join") return Send(Join(command));
       if (op == "fork") return Fork(command);
@@ -273,6 +285,15 @@ class Driver {
     const bool local = transaction.local();
     Send({{"gtrid", local ? "" : transaction.gtrid()},
           {"context", one_phase || local ? "" : transaction.context().ToString()}});
+    return ServeBody();
+  }
+
+  std::string ServeUnnamedBody() {
+    Send({{"gtrid", ""}, {"context", ""}});
+    return ServeBody();
+  }
+
+  std::string ServeBody() {
     while (!is_child_) {
       const Json command = Receive();
       if (command.at("op") == "return") return command.at("value");
@@ -282,6 +303,27 @@ class Driver {
     }
     return {};
   }
+
+  Json InScope(const Json& command) {
+    Scope scope =
+        client_.BeginScope({.timeout = std::chrono::milliseconds(command.value("timeout_ms", 0))});
+    Scope* const outer = std::exchange(scope_, &scope);
+    branches_.clear();
+    std::exception_ptr error;
+    try {
+      command.value("local_first", false) ? ServeUnnamedBody() : Body(Running());
+    } catch (const std::exception&) {
+      error = std::current_exception();
+    }
+    scope_ = outer;
+    transaction_ = nullptr;
+    if (error) std::rethrow_exception(error);  // The destructor of the scope rolls back.
+    return ToReply(scope.Commit());
+  }
+
+  // Promotes a scope.
+  Transaction& Running() { return scope_ != nullptr ? *Unwrap(scope_->Promote()) : *transaction_; }
+  bool InBody() const { return scope_ != nullptr || transaction_ != nullptr; }
 
   Json Transact(const Json& command) {
     BeginOptions options{.timeout = std::chrono::milliseconds(command.value("timeout_ms", 0)),
@@ -370,7 +412,7 @@ class Driver {
 
   Branch BranchOf(const std::string& resource) {
     if (!branches_.contains(resource)) {
-      auto branch = transaction_->Open(AgentOf(resource), resource);
+      auto branch = Running().Open(AgentOf(resource), resource);
       if (!branch.ok() && branch.error().retryable()) throw Retryable(branch.status().message());
       branches_.emplace(resource, Unwrap(std::move(branch)));
     }
@@ -383,9 +425,12 @@ class Driver {
     const std::string text = command.value("sql", "");
     if (op == "query" && unused_.erase(resource) > 0)
       Unwrap(transaction_->Enlist(AgentOf(resource), resource, connections_.Session(resource)));
+    if (scope_ != nullptr && (op == "query" || op == "nested" || op == "spawn"))
+      Unwrap(scope_->Use(resource, connections_.Session(resource)));
     if (command.contains("parameters"))
       return connections_.RunWith(resource, text, command.at("parameters").at(0));
-    if (op == "query") return Current().Run(resource, text, transaction_ != nullptr);
+    if (op == "query") return Current().Run(resource, text, InBody());
+    if (op == "bypass") return connections_.Run(resource, text, false);
     if (op == "result_sets") return ResultSets(BranchOf(resource), text, command.at("way"));
     Json value;
     if (op == "execute") {
@@ -405,6 +450,10 @@ class Driver {
       connections_.EndLocally(resource, command.at("commit"));
     } else if (op == "nested") {
       connections_.Nested(resource, text, command.at("commit"));
+    } else if (op == "local") {
+      connections_.Run(resource, "BEGIN", false);
+      ServeUnnamedBody();
+      connections_.Run(resource, "ROLLBACK", false);
     } else if (op == "spawn") {
       task_ = connections_.Task(resource);
     } else {
@@ -420,12 +469,12 @@ class Driver {
     } else if (op == "lock") {
       const LockOptions options{.wait = std::chrono::milliseconds(command.value("wait_ms", 0)),
                                 .shared = command.value("shared", false)};
-      if (transaction_ != nullptr) return Unwrap(transaction_->Lock(command.at("name"), options));
+      if (InBody()) return Unwrap(Running().Lock(command.at("name"), options));
       lock_ = std::make_unique<NamedLock>(Unwrap(client_.Lock(command.at("name"), options)));
       value = lock_->token();
     } else if (op == "context") {
-      const TransactionContext context = transaction_->context();
-      if (const auto failure = transaction_->failure())
+      const TransactionContext context = Running().context();
+      if (const auto failure = Running().failure())
         throw std::runtime_error(failure->status.message());
       value = context.ToString();
     } else if (op == "held") {
@@ -446,6 +495,7 @@ class Driver {
     return value;
   }
 
+  const bool uses_scopes_;
   const std::chrono::milliseconds patience_;
   const ClientOptions options_;
   Pool pool_;
@@ -455,6 +505,7 @@ class Driver {
   std::map<std::string, Agent> agents_;
   const Agent learned_ = Unwrap(client_.Agents({.retry_for = patience_}));
   Transaction* transaction_ = nullptr;
+  Scope* scope_ = nullptr;  // The innermost one.
   std::map<std::string, Branch> branches_;
   std::set<std::string> unused_;  // Own connections that are enlisted at their first query.
   std::function<void(const std::string&)> task_;
@@ -464,14 +515,14 @@ class Driver {
   bool is_child_ = false;
 };
 
-void ServeAll() {
+void ServeAll(bool uses_scopes) {
   for (std::unique_ptr<Driver> driver;;) {
     const Json command = Receive();
     if (driver && command.at("op") != "connect") {
       driver->Serve(command);
     } else {
       try {
-        driver = std::make_unique<Driver>(command);
+        driver = std::make_unique<Driver>(command, uses_scopes);
         Send(ValueReply());
       } catch (const std::exception& error) {
         Send(ErrorReply("other", error.what()));
@@ -483,9 +534,9 @@ void ServeAll() {
 }  // namespace
 }  // namespace assent::client
 
-int main() {
+int main(int argc, char** argv) {
   try {
-    assent::client::ServeAll();
+    assent::client::ServeAll(argc > 1 && std::string_view(argv[1]) == "scope");
   } catch (const std::exception& error) {
     std::cerr << "conformance_driver: " << error.what() << '\n';
   }
