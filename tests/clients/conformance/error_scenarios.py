@@ -3,7 +3,7 @@ from contextlib import ExitStack
 
 from cluster import wait_until
 from deployments import deployment
-from scenario import BOTH, MY, PG, Scenario, connect_options, observer, run
+from scenario import BOTH, MY, PG, ROWS, Scenario, connect_options, observer, run
 
 _RAISING = {
     PG: [f"DO 'BEGIN RAISE SQLSTATE ''{code}''; END'"
@@ -33,10 +33,12 @@ class ErrorCodes(Scenario):
 
 
 class PreparedSlots(Scenario):
+    for_scopes = True
     runs_all_clients = True  # The slots are filled once.
 
     def test_exhausted_prepared_slots_are_retried(self) -> None:
-        apps = self.driver_of_each_client()
+        apps = [self.driver(client=client) for client in self.installed_clients()
+                if "retries" not in client.lacks]
         wait_until("no slot is in use", lambda: not run(observer(PG), "TABLE pg_prepared_xacts"))
         with ExitStack() as slots:
             for slot in range(int(run(observer(PG), "SHOW max_prepared_transactions")[0])):
@@ -46,7 +48,7 @@ class PreparedSlots(Scenario):
                 app.begin(BOTH, retry=True)
                 self.write(app, "a", BOTH)
                 self.assertIn("gtrid", app.end(), app.process.args)
-        rows = "".join(map(str, range(len(apps))))
+        rows = ROWS[:len(apps)]
         for app, row in zip(apps, rows):
             self.write(app, row, BOTH)
             app.finish()

@@ -15,6 +15,7 @@ _CLEAR = "DELETE FROM kept"
 
 
 class VanishedBranch(Scenario):
+    for_scopes = True
     grace = _SHORT_GRACE
 
     def commit_after(self, verb: str) -> Reply:
@@ -57,6 +58,8 @@ class ReportedAbsence(VanishedBranch):
 
 
 class UnfinishedBranch(Scenario):
+    for_scopes = True
+
     def test_connection_lost_at_the_finish_is_a_commit(self) -> None:
         def disconnect(gid: str) -> None:
             raise ConnectionError(gid)

@@ -1,10 +1,11 @@
 """The guards on the application's own connections."""
-from scenario import BOTH, MY, PG, POOLER, Scenario, insert, observer, run
+from scenario import BOTH, MY, PG, POOLER, Scenario, insert, kind, observer, run
 
 _SET = {PG: "SET SESSION CHARACTERISTICS AS TRANSACTION", MY: "SET SESSION TRANSACTION"}
 
 
 class Guards(Scenario):
+    for_scopes = True
     variants = BOTH
 
     def setUp(self) -> None:
@@ -18,11 +19,33 @@ class Guards(Scenario):
         return str(self.app.fails("query", resource=self.variant, sql=sql)["message"])
 
     def begin_with(self, row: str) -> None:
-        self.app.begin(BOTH)
+        self.app.begin(BOTH, local_first=self.client.is_scope)  # Its second write promotes a scope.
         self.write(self.app, row, BOTH)
 
     def assert_rows(self, here: str, other: str) -> None:
         self.assert_kept(*((here, other) if self.variant == PG else (other, here)))
+
+    def end_after_caught_error(self, here: str, other: str) -> None:
+        """The rows are those of the statements that can succeed."""
+        if self.variant == MY and self.differs("mariadb_error_is_survived"):
+            self.app.finish()
+            self.assert_rows(here, other)
+            self.delete_rows()
+        else:
+            self.assert_aborted(self.app.end(), self.differs("native_error_after_caught_error"),
+                                retryable=False)
+
+    def end_after_unguarded_command(self, command: str) -> None:
+        """The body has written a to both databases, and after the command b to this one."""
+        if self.variant == MY:  # The server refuses the command in an XA transaction.
+            self.end_after_caught_error("ab", "a")
+            return
+        reply = self.app.end()
+        if "PREPARE" in command:
+            run(observer(PG), "COMMIT PREPARED 'local'")
+        self.assertEqual(kind(reply), "violated", reply)
+        self.assert_kept("" if command.startswith(("ROLLBACK", "ABORT")) else "a", "")
+        self.delete_rows()
 
     def test_isolation_level_is_kept(self) -> None:
         # Only the level that is not the server's default gives the expected count.
@@ -39,10 +62,11 @@ class Guards(Scenario):
         self.query(f"{_SET[self.variant]} READ ONLY")
         self.app.begin(BOTH)
         self.assertRegex(self.refused(insert("a")), "(?i)read.only")
-        self.assert_aborted(self.app.end(), retryable=False)
+        self.end_after_caught_error("", "")
         self.assertRegex(self.refused(insert("a")), "(?i)read.only")
 
     def test_connection_in_a_transaction_is_refused_and_left_alone(self) -> None:
+        self.needs("passed connections")
         self.query("BEGIN")
         self.query(insert("a"))
         self.assertIn("transaction", self.app.fails("transaction", own=BOTH)["message"])
@@ -61,6 +85,9 @@ class Guards(Scenario):
                 self.begin_with("a")
                 for sql in (text, insert("b")):
                     self.app.attempt("query", resource=self.variant, sql=sql)
+                if self.differs("transaction_control_is_unguarded"):
+                    self.end_after_unguarded_command(text)
+                    continue
                 # A client whose guard is in the server can't know that nothing was kept.
                 error = self.app.end().get("error")
                 self.assertIn(error, ("aborted", "violated"))
@@ -74,10 +101,14 @@ class Guards(Scenario):
             self.begin_with("a")
             self.app.attempt("end_locally", resource=self.variant, commit=commit)
             self.app.attempt("query", resource=self.variant, sql=insert("b"))
-            self.assert_aborted(self.app.end(), retryable=False)
+            if self.differs("transaction_control_is_unguarded"):
+                self.end_after_unguarded_command("COMMIT" if commit else "ROLLBACK")
+            else:
+                self.assert_aborted(self.app.end(), retryable=False)
 
     def test_nested_transaction_is_a_savepoint(self) -> None:
-        for end, here, other in (("throw", "", ""), ("return", "ab", "a")):
+        kept = ("", "") if self.differs("nested_transaction_participates") else ("ab", "a")
+        for end, (here, other) in (("throw", ("", "")), ("return", kept)):
             self.begin_with("a")
             self.app.call("nested", resource=self.variant, sql=insert("b"), commit=True)
             self.app.call("nested", resource=self.variant, sql=insert("c"), commit=False)
@@ -89,7 +120,7 @@ class Guards(Scenario):
             self.begin_with("a")
             self.refused(sql)
             self.app.attempt("query", resource=self.variant, sql=insert("b"))
-            self.assert_aborted(self.app.end(), retryable=False)
+            self.end_after_caught_error("ab", "a")
 
     def test_rollback_to_a_savepoint_undoes_an_error(self) -> None:
         self.begin_with("a")
@@ -101,21 +132,27 @@ class Guards(Scenario):
 
     def test_late_work_fails(self) -> None:
         for end, rows in (("throw", ""), ("return", "a")):
+            self.delete_rows()
             self.app.begin(BOTH)
             self.app.call("spawn", resource=self.variant)
             self.app.call("in_task", sql=insert("a"))
             self.app.attempt(end, value="")
-            self.app.fails("in_task", sql=insert("b"))
-            self.assert_rows(rows, "")
+            if self.differs("thread_commits_separately"):
+                self.app.call("in_task", sql=insert("b"))
+                self.assert_rows("ab", "")
+            else:
+                self.app.fails("in_task", sql=insert("b"))
+                self.assert_rows(rows, "")
 
     def test_late_work_stays_out_of_the_next_transaction(self) -> None:
         self.begin_with("a")
         self.app.call("spawn", resource=self.variant)
         self.app.fails("throw")
         self.begin_with("b")
-        self.app.fails("in_task", sql=insert("c"))
+        separate = self.differs("thread_commits_separately")
+        (self.app.call if separate else self.app.fails)("in_task", sql=insert("c"))
         self.app.finish()
-        self.assert_kept("b", "b")
+        self.assert_rows("bc" if separate else "b", "b")
 
     def test_connection_is_clean_afterwards(self) -> None:
         self.begin_with("a")
@@ -124,8 +161,10 @@ class Guards(Scenario):
         self.begin_with("c")
         self.refused(insert("c"))
         self.app.fails("rethrow")
-        for sql in ("BEGIN", insert("d"), "ROLLBACK", insert("e")):
+        # Outside a scope, each statement borrows a connection.
+        for sql in () if self.client.is_scope else ("BEGIN", insert("d"), "ROLLBACK"):
             self.query(sql)
+        self.query(insert("e"))
         self.assert_rows("abe", "a")
 
     def kill_session(self) -> None:
@@ -138,7 +177,8 @@ class Guards(Scenario):
     def test_connection_lost_after_the_last_statement(self) -> None:
         self.begin_with("a")
         self.kill_session()
-        self.assert_aborted(self.app.end(), retryable=True)
+        self.assert_aborted(self.app.end(), self.differs("native_error_of_lost_connection"),
+                            retryable=True)
 
     def test_connection_lost_in_a_join(self) -> None:
         caller = self.driver()
@@ -146,7 +186,7 @@ class Guards(Scenario):
         self.app.join(caller, BOTH)
         self.write(self.app, "a", BOTH)
         self.kill_session()
-        self.assertEqual(self.app.end().get("error"), "aborted")
+        self.assert_behavior(kind(self.app.end()), "aborted", native_error_at_end_of_join="other")
         self.assert_aborted(caller.end(), retryable=True)
 
     def test_lost_connection_is_a_transient_abort(self) -> None:
@@ -154,17 +194,24 @@ class Guards(Scenario):
         self.kill_session()
         self.refused(insert("b"))
         self.refused(insert("c"))
-        self.assert_aborted(self.app.end(), retryable=True)
+        self.assert_aborted_by_lost_connection(self.app.end(), retryable=True)
 
 
 class StringSyntax(Scenario):
+    for_scopes = True
+
     def test_commit_after_an_escaped_quote_never_takes_effect(self) -> None:
         app = self.driver()
         app.call("query", resource=PG, sql="SET standard_conforming_strings = off")
         app.call("query", resource=PG, sql="SET escape_string_warning = off")
         app.begin(BOTH)
         self.write(app, "a", BOTH)
-        app.fails("query", resource=PG, sql=insert(r"O\'Brien") + "; COMMIT")
+        reply = app.attempt("query", resource=PG, sql=insert(r"O\'Brien") + "; COMMIT")
+        if self.differs("transaction_control_is_unguarded"):
+            self.assertEqual((kind(reply), kind(app.end())), ("ok", "violated"))
+            self.assertCountEqual(self.kept()[0], "aO'Brien")
+            return
+        self.assertIn("error", reply)
         self.assertIn(app.end().get("error"), ("aborted", "violated"))
         self.assert_kept("", "")
 
@@ -180,6 +227,7 @@ class StringSyntax(Scenario):
 
 
 class PooledConnections(Scenario):
+    for_scopes = True
     variants = BOTH
 
     def setUp(self) -> None:
@@ -201,7 +249,8 @@ class PooledConnections(Scenario):
         self.app.fails("rethrow")
         self.assertEqual(self.query(
             "SELECT count(*) FROM pg_locks WHERE locktype = 'advisory' AND objid = 7 "
-            "AND pid = pg_backend_pid()", "SELECT 1 - @@foreign_key_checks"), "0")
+            "AND pid = pg_backend_pid()", "SELECT 1 - @@foreign_key_checks"),
+            "1" if self.variant == PG and self.differs("refused_cleanup_is_lost") else "0")
         self.assert_kept("", "")
 
     def test_connection_is_reused_after_an_ordinary_abort(self) -> None:

@@ -18,6 +18,7 @@ def is_open(resource: str, session: str) -> bool:
 
 
 class _HeldJoin(Scenario):
+    for_scopes = True
     variants: Sequence[str] = BOTH
     # Only the service's report or release can then end a commit before the test times out.
     settings: Dict[str, Any] = {"finish_grace_ms": 600_000}
@@ -77,7 +78,9 @@ class HeldSessions(_HeldJoin):
         self.assertEqual(run(observer(self.variant), "SELECT id FROM kept"), ["b"])
         first.fails("throw")
         self.assert_kept("b", "b")
-        self.assertTrue(one != two and is_open(self.variant, one) and is_open(self.variant, two))
+        self.assertEqual(one == two,
+                         self.variant == PG and self.differs("join_finishes_on_another_session"))
+        self.assertTrue(is_open(self.variant, one) and is_open(self.variant, two))
 
 
 class ReleasedSessions(_HeldJoin):
@@ -91,7 +94,10 @@ class ReleasedSessions(_HeldJoin):
         self.wait_for_release(released)
         self.commit(second, "b")
         self.commit(first, "a")
-        self.assertTrue(is_open(self.variant, held))
+        if self.variant == MY and self.differs("release_closes_held_sessions"):
+            self.wait_for_release(held)
+        else:
+            self.assertTrue(is_open(self.variant, held))
         self.assert_kept("ab", "ab")
 
     def test_session_of_a_slow_caller_is_released(self) -> None:
@@ -106,7 +112,9 @@ class ReleasedSessions(_HeldJoin):
 
     def test_exhausted_pool_does_not_block_the_next_call(self) -> None:
         service = self.service(size=1)
-        caller, _ = self.call(service, "a")
+        caller, session = self.call(service, "a")
+        if self.differs("full_pool_releases_branch"):
+            self.wait_for_release(session)
         service.join(caller, [self.variant])
         service.call("query", resource=self.variant, sql=insert("b"))
         service.finish()
@@ -214,8 +222,8 @@ class KilledService(_HeldJoin):
 class ShortPath(_HeldJoin):
     def test_join_commits_without_an_agent(self) -> None:
         servers = self.servers()
-        # With one connection, the second join gets the session that the agent has verified.
-        service = self.service(size=1)
+        # With one connection in use, the second join gets the session that the agent has verified.
+        service = self.service(size=2 if self.differs("full_pool_releases_branch") else 1)
         caller = self.driver(servers)
 
         def verified() -> bool:

@@ -1,14 +1,16 @@
 """Serializable transactions and snapshots."""
-from scenario import BOTH, MY, PG, Scenario, insert
+from scenario import BOTH, MY, PG, Scenario, insert, kind
 
 _ROWS = "SELECT id FROM kept"
 
 
 class Serializable(Scenario):
+    for_scopes = True
     variants = ("agent", "own")
 
     def setUp(self) -> None:
         super().setUp()
+        self.needs("serializable")
         self.own, self.op = (BOTH, "query") if self.variant == "own" else ((), "execute")
 
     def test_write_skew_across_databases_aborts_one(self) -> None:
@@ -21,8 +23,9 @@ class Serializable(Scenario):
         one = first.end()
         second.attempt(self.op, resource=MY, sql=insert("b"))
         other = second.end()
-        self.assertCountEqual([(reply.get("error"), reply.get("retryable"))
-                               for reply in (one, other)], [(None, None), ("aborted", True)])
+        native = self.differs("native_error_at_global_commit")
+        self.assertCountEqual([(kind(end), bool(end.get("retryable"))) for end in (one, other)],
+                              [("ok", False), ("other", False) if native else ("aborted", True)])
         self.assert_kept(*(("a", "") if "value" in one else ("", "b")))
 
     def test_join_inherits_the_level(self) -> None:

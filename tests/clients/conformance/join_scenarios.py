@@ -3,11 +3,12 @@ from typing import Tuple
 
 from cluster import wait_until
 from deployments import deployment
-from driver_process import CLIENTS, Driver
+from driver_process import Driver
 from scenario import BOTH, MY, PG, Scenario, insert, observer, run
 
 
 class Joins(Scenario):
+    for_scopes = True
     variants = ("agent", "own")  # Who holds the connections of the called service.
 
     def setUp(self) -> None:
@@ -56,6 +57,11 @@ class Joins(Scenario):
     def test_swallowed_error_fails_the_join(self) -> None:
         caller, service = self.half_done()
         service.fails(self.op, resource=MY, sql=insert("b"))
+        if self.differs("mariadb_error_is_survived"):
+            service.finish()
+            caller.finish()
+            self.assert_kept("ab", "ab")
+            return
         reply = service.end()
         self.assert_aborted(caller.end(), retryable=False)
         self.assert_aborted(reply)
@@ -110,7 +116,8 @@ class Joins(Scenario):
         chain = [self.driver()]
         chain[0].begin()
         rows = ""
-        for row, client in enumerate(client for client in CLIENTS if client.command[0]):
+        for row, client in enumerate(client for client in self.installed_clients()
+                                     if client.is_scope == self.client.is_scope):
             chain.append(self.driver(client=client))
             chain[-1].join(chain[-2], self.own)
             self.write(chain[-1], str(row), self.own)
@@ -121,11 +128,13 @@ class Joins(Scenario):
 
 
 class JoinKeys(Scenario):
+    for_scopes = True
+
     def test_key_in_use_does_not_abort(self) -> None:
         caller, service = self.driver(), self.driver()
         caller.begin()
-        service.join(caller, key="k")
-        self.write(service, "a")
+        service.join(caller, self.usual_own, key="k")
+        self.write(service, "a", self.usual_own)
         reply = self.driver(work_ms=1000).fails("join", context=caller.context, own=[], key="k")
         self.assertEqual(reply["error"], "key_in_use", reply)
         service.finish()

@@ -13,7 +13,7 @@ import pymysql
 from address import HOST
 from cluster import HANG_TIMEOUT, wait_until
 from deployments import LONG_MS
-from driver_process import CLIENTS, Client, Driver, Reply
+from driver_process import Client, Driver, Reply
 from scenario import MY, POOLER, Scenario, run
 from servers import Mariadb
 
@@ -59,6 +59,8 @@ def _server() -> _Server:
 
 
 class _LocalCommit(Scenario):
+    for_scopes = True
+
     def setUp(self) -> None:
         super().setUp()
         if POOLER:
@@ -100,7 +102,7 @@ class CrashAfterLocalCommit(_LocalCommit):
     runs_all_clients = True
 
     def test_acknowledged_commit_survives(self) -> None:
-        apps = [self.application(client, self.variant) for client in CLIENTS if client.command[0]]
+        apps = [self.application(client, self.variant) for client in self.installed_clients()]
         rows = [self.begin_with_row(app) for app in apps]
         for app in apps:
             app.finish()
@@ -185,9 +187,9 @@ class InterruptedLocalCommit(_LocalCommit):
             wait_until("XA COMMIT has failed", lambda: not self.waits("XA COMMIT", "backup lock"))
         return self.app.receive()
 
-    def assert_left_to_agent(self, reply: Reply) -> None:
+    def assert_left_to_agent(self, reply: Reply, native: bool = False) -> None:
         """A reset of the session would have lost the row."""
-        self.assertEqual(reply.get("error"), "unknown", reply)
+        self.assertEqual(reply.get("error"), "other" if native else "unknown", reply)
         self.assertFalse(reply.get("retryable"), reply)
         wait_until("the session has ended",
                    lambda: not self.server.has_session(f"id = {self.session}"))
@@ -220,7 +222,8 @@ class InterruptedLocalCommit(_LocalCommit):
 
     def test_killed_session_is_unknown(self) -> None:
         self.begin(retry=True)
-        self.assert_left_to_agent(self.kill_commit("CONNECTION"))
+        self.assert_left_to_agent(self.kill_commit("CONNECTION"),
+                                  self.differs("native_error_of_lost_commit_reply"))
 
     def test_refused_commit_and_rollback_are_unknown(self) -> None:
         self.begin(retry=True)

@@ -8,8 +8,8 @@ from contextlib import closing
 from typing import Any, Dict, List
 
 from deployments import LONG_MS
-from driver_process import CLIENTS, Driver, Reply
-from scenario import BOTH, MY, PG, Scenario, connect, insert, observer, run
+from driver_process import Driver, Reply
+from scenario import BOTH, MY, PG, Scenario, connect, insert, kind, observer, run
 
 _SERVERS_CANNOT_PROMOTE = bool(os.getenv("ASSENT_CONFORMANCE_NO_PROMOTION"))
 _TAGS = ("SELECT count(*) FROM pg_locks "
@@ -30,6 +30,7 @@ def _unreachable() -> Dict[str, Any]:
 class _LocalFirst(Scenario):
     """The variant is the database that a transaction uses first."""
 
+    for_scopes = True
     app: Driver
 
     @property
@@ -39,8 +40,9 @@ class _LocalFirst(Scenario):
     def query(self, sql: str) -> str:
         return str(self.app.call("query", resource=self.variant, sql=sql))
 
-    def begin_with(self, row: str, **options: Any) -> None:
-        self.app.begin(BOTH, local_first=True, **options)
+    def begin_with(self, row: str, cause: str = "", **options: Any) -> None:
+        """`cause` is that of the later promotion. An agent can't serve a resource of `own`."""
+        self.app.begin([self.variant] if cause == "agent" else BOTH, local_first=True, **options)
         self.query(insert(row))
 
     def promote_by(self, cause: str) -> Reply:
@@ -72,8 +74,10 @@ class LocalWork(_LocalFirst):
 
         self.begin_with("c")
         self.app.fails("query", resource=self.variant, sql=insert("c"))
-        self.assertEqual(self.app.end().get("error"), "aborted")
-        self.assert_rows("b", "")
+        survives = self.variant == MY and self.differs("mariadb_error_is_survived")
+        self.assert_behavior(kind(self.app.end()), "ok" if survives else "aborted",
+                             failed_local_commit_returns="ok")
+        self.assert_rows("bc" if survives else "b", "")
 
     def test_unused_pool_does_not_promote(self) -> None:
         self.needs("pools")
@@ -87,7 +91,7 @@ class Notifications(_LocalFirst):
     variants = (PG,)
 
     def test_notify_is_delivered_by_a_local_commit_only(self) -> None:
-        self.app = self.driver(promote_ms=LONG_MS)
+        self.app = self.driver()
         listener = self.enterContext(closing(connect(PG)))
         run(listener, "LISTEN jobs")
         self.begin_with("a")
@@ -99,7 +103,7 @@ class Notifications(_LocalFirst):
         self.begin_with("c")
         self.query("NOTIFY jobs, 'promoted'")
         self.assertIn("value", self.promote_by("second database"))
-        self.assertEqual(self.app.end().get("error"), "aborted")
+        self.assert_behavior(kind(self.app.end()), "aborted", native_error_of_notify="other")
         self.assert_kept("b", "")
         run(listener, "NOTIFY jobs, 'last'")  # It receives the earlier ones first.
         self.assertEqual([one.payload for one in listener.notifies], ["local", "last"])
@@ -110,11 +114,11 @@ class Promotion(_LocalFirst):
 
     def setUp(self) -> None:
         super().setUp()
-        self.app = self.driver(promote_ms=LONG_MS)
+        self.app = self.driver()
 
     def commit_and_roll_back(self, cause: str, other: str) -> None:
         for end, kept in (("throw", ("", "")), ("return", ("ab", other))):
-            self.begin_with("a")
+            self.begin_with("a", cause)
             self.assertIn("value", self.promote_by(cause))
             self.query(insert("b"))
             if self.variant == PG:
@@ -144,8 +148,8 @@ class Promotion(_LocalFirst):
         for failing in (self.app, service, None):
             self.begin_with("a")
             self.app.promote()
-            service.join(self.app)
-            self.write(service, "b")
+            service.join(self.app, self.usual_own)
+            self.write(service, "b", self.usual_own)
             for driver in (service, self.app):
                 reply = driver.attempt("throw" if driver is failing else "return", value="")
             self.assertEqual("value" in reply, failing is None, reply)
@@ -156,7 +160,8 @@ class Promotion(_LocalFirst):
         self.begin_with("a")
         self.assertIn("value", self.promote_by("second database"))
         self.app.call("query", resource=PG, sql="INSERT INTO deferred VALUES (1), (1)")
-        self.assert_aborted(self.app.end(), retryable=False)
+        self.assert_aborted(self.app.end(), self.differs("native_error_at_global_commit"),
+                            retryable=False)
 
     def test_promotion_outlives_a_savepoint(self) -> None:
         for end, kept in (("throw", ("", "")), ("return", ("ac", "x"))):
@@ -174,10 +179,9 @@ class FailedPromotion(_LocalFirst):
     variants = BOTH
 
     def test_nothing_is_kept_although_the_body_catches_the_error(self) -> None:
-        self.app = self.driver(
-            **({"promote_ms": LONG_MS} if _SERVERS_CANNOT_PROMOTE else _unreachable()))
+        self.app = self.driver(**({} if _SERVERS_CANNOT_PROMOTE else _unreachable()))
         for cause in _CAUSES:
-            self.begin_with("a")
+            self.begin_with("a", cause)
             self.assertIn("error", self.promote_by(cause), cause)
             self.app.attempt("query", resource=self.variant, sql=insert("b"))
             self.assert_aborted(self.app.end())
@@ -206,6 +210,7 @@ class GlobalFromTheStart(_LocalFirst):
     variants = BOTH
 
     def test_key_and_isolation_use_an_ordinary_begin(self) -> None:
+        self.needs("keys")
         self.app = self.driver()
         options: Dict[str, Any] = {"own": [self.variant], "local_first": True, "key": self.id()}
         self.app.begin(**options)
@@ -225,13 +230,12 @@ class GlobalFromTheStart(_LocalFirst):
 class LocalTimeouts(_LocalFirst):
     variants = BOTH
     runs_all_clients = True  # Their timeouts expire concurrently.
-    TIMEOUT_MS = 400
+    TIMEOUT_MS = 1000  # Spring has whole seconds.
 
     def assert_expiry(self, before: List[str], after: List[str]) -> None:
         """Each client writes to these databases before and after the expiry. On a busy machine
         the timeout can expire earlier, so no statement has to succeed."""
-        apps = [self.driver(client=client, promote_ms=LONG_MS)
-                for client in CLIENTS if client.command[0]]
+        apps = self.driver_of_each_client()
         replies = {}
 
         def work(app: Driver, resources: List[str]) -> None:
@@ -243,8 +247,11 @@ class LocalTimeouts(_LocalFirst):
                                        timeout_ms=self.TIMEOUT_MS)
             if "gtrid" in replies[app]:
                 work(app, before)
-        time.sleep(1.25 * self.TIMEOUT_MS / 1000)
-        for app in apps:
+        time.sleep(1.1 * self.TIMEOUT_MS / 1000)
+        for client, app in zip(self.installed_clients(), apps):
+            if not before and self.differs("timeout_starts_at_first_connection", client):
+                app.finish()  # It has no connection yet, so its time has not started.
+                continue
             if "gtrid" in replies[app]:
                 work(app, after)
                 replies[app] = app.end()

@@ -7,6 +7,8 @@ from scenario import BOTH, MY, PG, Scenario, insert, observer, run, wait_for_blo
 
 
 class Outcomes(Scenario):
+    for_scopes = True
+
     def setUp(self) -> None:
         super().setUp()
         self.app = self.driver()
@@ -52,6 +54,7 @@ class Outcomes(Scenario):
         self.assert_kept("a", "a")
 
     def deadlock(self, own: Sequence[str], waits_in: str, holds_in: str) -> None:
+        self.needs("retries")
         op = "query" if own else "execute"
         older, victim = self.driver(), self.app
         older.begin(own)
@@ -68,6 +71,7 @@ class Outcomes(Scenario):
         self.assert_kept("ab", "ab")
 
     def test_deadlock_victim_is_retried_through_the_agent(self) -> None:
+        self.needs("retries without connections")
         self.deadlock((), PG, MY)
 
     def test_deadlock_victim_is_retried_on_its_postgresql_connection(self) -> None:
@@ -77,6 +81,7 @@ class Outcomes(Scenario):
         self.deadlock(BOTH, MY, PG)
 
     def test_serialization_failure_is_retried(self) -> None:
+        self.needs("retries")
         increment = "UPDATE kept SET n = n + 1"
         run(observer(PG), insert("a"))
         self.app.call("query", resource=PG, sql="SET default_transaction_isolation = serializable")
@@ -105,13 +110,8 @@ class Outcomes(Scenario):
         self.assertFalse(self.app.fails("rethrow").get("retryable"))
         self.assert_kept("", "")
 
-    def test_parallel_option_commits(self) -> None:
-        self.app.begin(protocol="parallel")
-        self.write(self.app, "a")
-        self.app.finish()
-        self.assert_kept("a", "a")
-
     def test_committed_key_skips_the_body(self) -> None:
+        self.needs("keys")
         self.app.begin(BOTH, key=self.id())
         self.write(self.app, "a", BOTH)
         self.app.finish()
@@ -119,17 +119,29 @@ class Outcomes(Scenario):
         self.write(self.app, "b", BOTH)
         self.assert_kept("ab", "ab")
 
+
+class Forks(Scenario):
     def test_forked_child_works_or_is_refused_and_spares_its_parent(self) -> None:
         self.needs("fork")
-        self.app.begin([PG])
-        self.write(self.app, "a", [PG])
-        child = self.app.attempt("fork", resource=MY, sql=insert("c"))
+        app = self.driver()
+        app.begin([PG])
+        self.write(app, "a", [PG])
+        child = app.attempt("fork", resource=MY, sql=insert("c"))
         if "error" in child:
             self.assertRegex(child["message"], "fork first|before the fork")
-        self.assertEqual(self.app.receive(), {"value": 0})
-        self.write(self.app, "b", [PG])
-        self.app.finish()
+        self.assertEqual(app.receive(), {"value": 0})
+        self.write(app, "b", [PG])
+        app.finish()
         self.assert_kept("ab", "ab" if "error" in child else "abc")
+
+
+class Protocols(Scenario):
+    def test_parallel_option_commits(self) -> None:
+        app = self.driver()
+        app.begin(protocol="parallel")
+        self.write(app, "a")
+        app.finish()
+        self.assert_kept("a", "a")
 
 
 class DuplicateKeys(Scenario):
@@ -155,6 +167,8 @@ class DuplicateKeys(Scenario):
 
 
 class Callbacks(Scenario):
+    for_scopes = True
+
     def test_callback_runs_only_after_a_commit(self) -> None:
         self.needs("callbacks")
         app = self.driver()

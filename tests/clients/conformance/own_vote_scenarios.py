@@ -12,6 +12,7 @@ from scenario import BOTH, MY, PG, POOLER, Scenario
 
 
 class _Replicated(Scenario):
+    for_scopes = True
     servers: ReplicatedDeployment
 
     def start(self, kind: str) -> None:

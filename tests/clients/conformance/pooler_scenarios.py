@@ -13,6 +13,8 @@ _SETTINGS = ("SELECT current_setting(name) FROM unnest(ARRAY['transaction_read_o
 
 
 class SessionPooler(Scenario):
+    for_scopes = True
+
     def test_deadlock_across_databases_has_one_victim(self) -> None:
         # The agent finds the cycle only if it knows the real process ids.
         older, victim = (self.driver(postgresql=shared_pgbouncer("session")) for _ in range(2))
@@ -21,7 +23,8 @@ class SessionPooler(Scenario):
             app.call("query", resource=resource, sql=insert("a"))
         older.send("query", resource=MY, sql=insert("a"))
         victim.fails("query", resource=PG, sql=insert("a"))
-        self.assertEqual(victim.end().get("cause"), "DEADLOCK")
+        self.assert_behavior(victim.end().get("cause"), "DEADLOCK",
+                             native_error_after_caught_error="")
         self.assertIn("value", older.receive())
         older.finish()
         self.assert_kept("a", "a")

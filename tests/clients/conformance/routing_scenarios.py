@@ -2,13 +2,12 @@
 import functools
 import os
 import signal
-from string import ascii_lowercase
 from typing import Set
 
 from cluster import wait_until
 from deployments import Deployment, deployment
-from driver_process import CLIENTS, Driver
-from scenario import BOTH, Scenario, insert
+from driver_process import Driver
+from scenario import BOTH, ROWS, Scenario, insert
 
 _REPLICATED = {"nodes": 3, "election_timeout_ms": 1500}
 
@@ -41,13 +40,13 @@ class FrozenLeader(Scenario):
 
 
 class FrozenLeaderAtPromotion(Scenario):
+    for_scopes = True
     runs_all_clients = True
 
     def test_short_waits_find_the_next_leader(self) -> None:
         """Each promotion gives up before its client can notice that the leader is silent."""
         servers = deployment(**_REPLICATED)
-        apps = [self.driver(servers, client, promote_ms=500)
-                for client in CLIENTS if client.command[0]]
+        apps = self.driver_of_each_client(servers, promote_ms=500)
 
         def commits(app: Driver, row: str) -> bool:
             app.begin(BOTH, local_first=True)
@@ -61,7 +60,7 @@ class FrozenLeaderAtPromotion(Scenario):
             for app, row in zip(apps, rows):
                 wait_until(f"{app.process.args!r} commits", functools.partial(commits, app, row))
 
-        before, after = ascii_lowercase[:len(apps)], ascii_lowercase[-len(apps):]
+        before, after = ROWS[:len(apps)], ROWS[-len(apps):]
         commit_in_all(before)
         freeze_leader(self, servers)
         commit_in_all(after)

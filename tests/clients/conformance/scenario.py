@@ -5,19 +5,27 @@ import tempfile
 import unittest
 from contextlib import closing
 from pathlib import Path
+from string import ascii_lowercase, digits
 from typing import Any, Dict, List, Optional, Sequence, Tuple
 
 import cluster
 from deployments import LONG_MS, Deployment, deployment, retire_special_deployments
+from differences import DIFFERENCES
 from driver_process import CLIENTS, Client, Driver, Reply
 from proxies import shared_pgbouncer
 
 PG, MY = BOTH = ("bank_pg", "bank_my")
+ROWS = digits + ascii_lowercase  # Ids of one character, in the order of both databases.
 POOLER = os.getenv("ASSENT_CONFORMANCE_POOLER")
 
 
 def insert(row: str) -> str:
     return f"INSERT INTO kept (id) VALUES ('{row}')"
+
+
+def kind(reply: Reply) -> str:
+    """That of the error, or "ok"."""
+    return str(reply.get("error", "ok"))
 
 
 def connect(resource: str) -> Any:
@@ -52,19 +60,26 @@ def wait_for_blocked(statement: str) -> None:
 def connect_options(servers: Deployment) -> Dict[str, Any]:
     return {"coordinators": servers.coordinators, "agents": dict.fromkeys(BOTH, [servers.agent]),
             "postgresql": shared_pgbouncer(POOLER) if POOLER else cluster.shared().postgresql,
-            "mariadb": cluster.shared().mariadb, "work_ms": LONG_MS}
+            "mariadb": cluster.shared().mariadb, "work_ms": LONG_MS, "promote_ms": LONG_MS}
 
 
 class Scenario(unittest.TestCase):
-    """Each test runs once for every client and every variant of its class."""
+    """Each test runs once for every client of its class, and for every variant."""
 
     variants: Sequence[str] = ("",)
     runs_all_clients = False  # If so, each test runs only once for every variant.
+    for_plain_apis, for_scopes = True, False
 
     def __init__(self, method: str, client: Client, variant: str) -> None:
         super().__init__(method)
         self.client, self.variant = client, variant
         self._drivers: List[Tuple[Client, Driver]] = []
+
+    @classmethod
+    def clients(cls, variant: str, among: Sequence[Client] = CLIENTS) -> List[Client]:
+        """The variant "agent" has no own connection, and so needs no scope."""
+        for_scopes = cls.for_scopes and variant != "agent"
+        return [one for one in among if (for_scopes if one.is_scope else cls.for_plain_apis)]
 
     def id(self) -> str:
         client = "all" if self.runs_all_clients else self.client.name
@@ -93,12 +108,28 @@ class Scenario(unittest.TestCase):
     def setUp(self) -> None:
         if not self.client.command[0]:
             self.skipTest(self.client.missing)
+        self.delete_rows()
+
+    def delete_rows(self) -> None:
         run(observer(PG), "LOCK TABLE kept IN SHARE MODE; DELETE FROM kept")
         run(observer(MY), "DELETE FROM kept")
+
+    @property
+    def usual_own(self) -> Sequence[str]:
+        """A scope on pools uses its connections, where other clients can use the agents."""
+        return BOTH if self.client.is_scope and "pools" not in self.client.lacks else ()
 
     def needs(self, feature: str) -> None:
         if feature in self.client.lacks:
             self.skipTest(self.client.lacks[feature])
+
+    def differs(self, difference: str, client: Optional[Client] = None) -> bool:
+        return (client or self.client).name in DIFFERENCES[difference]
+
+    def assert_behavior(self, observed: Any, specified: Any, **differences: Any) -> None:
+        """A client that has one of these differences must show its value instead."""
+        self.assertEqual(observed, next(
+            (value for name, value in differences.items() if self.differs(name)), specified))
 
     def driver(self, servers: Optional[Deployment] = None, client: Optional[Client] = None,
                **options: Any) -> Driver:
@@ -109,8 +140,12 @@ class Scenario(unittest.TestCase):
         driver.call("connect", **{**connect_options(servers), **options})
         return driver
 
-    def driver_of_each_client(self, servers: Optional[Deployment] = None) -> List[Driver]:
-        return [self.driver(servers, client) for client in CLIENTS if client.command[0]]
+    def installed_clients(self) -> List[Client]:
+        return [client for client in self.clients(self.variant) if client.command[0]]
+
+    def driver_of_each_client(self, servers: Optional[Deployment] = None,
+                              **options: Any) -> List[Driver]:
+        return [self.driver(servers, client, **options) for client in self.installed_clients()]
 
     def add_callback(self, driver: Driver) -> Path:
         """Returns the file that the commit callback creates."""
@@ -130,15 +165,25 @@ class Scenario(unittest.TestCase):
         run(connection, f"BEGIN; {sql}")
         return connection
 
-    def assert_kept(self, in_postgresql: str, in_mariadb: str) -> None:
+    def kept(self) -> Tuple[str, str]:
         """The locking reads wait for every open or prepared writer, so leaked locks fail too."""
         select = "SELECT id FROM kept ORDER BY id"
-        self.assertEqual(("".join(run(observer(PG), f"LOCK TABLE kept IN SHARE MODE; {select}")),
-                          "".join(run(observer(MY), f"{select} FOR UPDATE"))),
-                         (in_postgresql, in_mariadb))
+        return ("".join(run(observer(PG), f"LOCK TABLE kept IN SHARE MODE; {select}")),
+                "".join(run(observer(MY), f"{select} FOR UPDATE")))
 
-    def assert_aborted(self, reply: Reply, **details: Any) -> None:
-        """Also asserts that the databases have kept nothing."""
-        expected = {"error": "aborted", **details}
+    def assert_kept(self, in_postgresql: str, in_mariadb: str) -> None:
+        self.assertEqual(self.kept(), (in_postgresql, in_mariadb))
+
+    def assert_aborted(self, reply: Reply, native: bool = False, **details: Any) -> None:
+        """Also asserts that the databases have kept nothing. `native`: the error must be that of
+        the framework or the driver, which has no details."""
+        expected = {"error": "other"} if native else {"error": "aborted", **details}
         self.assertEqual({key: reply.get(key) for key in expected}, expected, reply)
         self.assert_kept("", "")
+
+    def assert_aborted_by_lost_connection(self, reply: Reply, client: Optional[Client] = None,
+                                          **details: Any) -> None:
+        """For a body in which a statement has already failed. SQLAlchemy commits its connections
+        in any order, so a native error or an abort can come first."""
+        native = self.differs("native_error_of_lost_connection", client) and kind(reply) == "other"
+        self.assert_aborted(reply, native, **details)

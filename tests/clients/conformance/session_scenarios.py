@@ -10,6 +10,8 @@ _TAGGED, _UNTAGGED = r"^1 [1-9]", "0 0"
 
 
 class Sessions(Scenario):
+    for_scopes = True
+
     def setUp(self) -> None:
         super().setUp()
         self.app = self.driver()
@@ -27,6 +29,9 @@ class Sessions(Scenario):
     def test_tag_precedes_the_first_savepoint(self) -> None:
         self.app.begin([PG])
         self.app.call("nested", resource=PG, sql=insert("a"), commit=False)
+        if self.differs("nested_transaction_participates"):
+            self.assert_aborted(self.app.end())
+            return
         self.assertRegex(self.query(_TAG), _TAGGED)
         self.app.finish()
 
@@ -49,24 +54,32 @@ class Sessions(Scenario):
 
     def test_idle_limit_before_the_commit(self) -> None:
         self.exceed_idle_limit()
-        self.assert_aborted(self.app.end(), retryable=True)
+        self.assert_aborted(self.app.end(), self.differs("native_error_of_lost_connection"),
+                            retryable=True)
 
     def test_idle_limit_before_a_statement(self) -> None:
         self.exceed_idle_limit()
         for row in "bc":
             self.app.fails("query", resource=PG, sql=insert(row))
-        self.assert_aborted(self.app.end(), retryable=True)
+        self.assert_aborted_by_lost_connection(self.app.end(), retryable=True)
 
     def test_table_newer_than_the_snapshot_is_a_transient_abort(self) -> None:
+        # Django's default is READ COMMITTED.
+        self.app.call("query", resource=MY,
+                      sql="SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ")
         self.app.begin([MY])
         self.app.call("query", resource=MY, sql="SELECT count(*) FROM kept")
         run(observer(MY), "CREATE OR REPLACE TABLE rebuilt (id int PRIMARY KEY) SELECT 1 AS id")
         reply = self.app.fails("query", resource=MY, sql="SELECT id FROM rebuilt")
         self.assertIn("Table definition has changed", reply["message"])
-        self.assert_aborted(self.app.end(), retryable=True)
+        if self.differs("transient_mariadb_error_is_survived"):
+            self.app.finish()
+        else:
+            self.assert_aborted(self.app.end(), retryable=True)
 
 
 class SessionsOfAbortedWork(Scenario):
+    for_scopes = True
     runs_all_clients = True  # They wait for the agent concurrently.
 
     def test_no_statement_runs_after_the_agent_has_ended_them(self) -> None:
@@ -76,7 +89,7 @@ class SessionsOfAbortedWork(Scenario):
             self.write(app, str(row), BOTH)
             deployment().assentctl("rollback", app.gtrid, "--reason", "a test")
         self.assert_kept("", "")
-        for app in apps:
+        for client, app in zip(self.installed_clients(), apps):
             for resource in 2 * BOTH:
                 app.fails("query", resource=resource, sql=insert("a"))
-            self.assert_aborted(app.end())
+            self.assert_aborted_by_lost_connection(app.end(), client)
