@@ -1,8 +1,17 @@
 # adapters/postgres: the XA verbs over libpq.
 add_library(assent_postgres STATIC
-  branch_steps.cc classify.cc connection.cc cursor.cc evidence.cc examine.cc finish_session.cc history.cc inspect.cc one_phase.cc
-  lock_waits.cc locks.cc look_up.cc open_sessions.cc order_guard.cc owner.cc pipeline.cc postgres.cc probe.cc read_only.cc result.cc settings.cc setup.cc snapshot.cc standby.cc
-  column_watch.cc freshness.cc session_traces.cc sql_session.cc statement.cc values.cc vote_positions.cc wal_access.cc work_ahead.cc work_session.cc work_stream.cc)
+  postgres.cc
+  branch/branch_steps.cc branch/column_watch.cc branch/freshness.cc branch/order_guard.cc
+  branch/read_only.cc branch/snapshot.cc branch/standby.cc branch/work_ahead.cc branch/work_session.cc
+  branch/work_stream.cc
+  connection/connection.cc connection/cursor.cc connection/pipeline.cc connection/settings.cc
+  connection/sql_session.cc
+  doctor/examine.cc doctor/probe.cc doctor/setup.cc
+  finish/finish_session.cc finish/inspect.cc finish/look_up.cc finish/one_phase.cc
+  locks/lock_waits.cc locks/locks.cc locks/open_sessions.cc
+  replication/history.cc replication/vote_positions.cc
+  sql/classify.cc sql/evidence.cc sql/owner.cc sql/result.cc sql/session_traces.cc sql/statement.cc
+  sql/values.cc sql/wal_access.cc)
 add_library(assent::postgres ALIAS assent_postgres)
 target_link_libraries(assent_postgres PUBLIC assent::adapters_common
   PRIVATE PkgConfig::LIBPQ assent::warnings)

@@ -6,8 +6,8 @@
 
 #include "adapters/mysql/connection/errors.h"
 #include "adapters/mysql/sql/screening.h"
-#include "adapters/postgres/classify.h"
-#include "adapters/postgres/statement.h"
+#include "adapters/postgres/sql/classify.h"
+#include "adapters/postgres/sql/statement.h"
 #include "base/types/database_errors.h"
 #include "tests/support/inputs/client_vectors.h"
 

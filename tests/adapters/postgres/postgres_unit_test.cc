@@ -2,13 +2,13 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "adapters/postgres/classify.h"
-#include "adapters/postgres/cursor.h"
-#include "adapters/postgres/evidence.h"
-#include "adapters/postgres/read_only.h"
-#include "adapters/postgres/settings.h"
-#include "adapters/postgres/statement.h"
-#include "adapters/postgres/vote_positions.h"
+#include "adapters/postgres/branch/read_only.h"
+#include "adapters/postgres/connection/cursor.h"
+#include "adapters/postgres/connection/settings.h"
+#include "adapters/postgres/replication/vote_positions.h"
+#include "adapters/postgres/sql/classify.h"
+#include "adapters/postgres/sql/evidence.h"
+#include "adapters/postgres/sql/statement.h"
 #include "base/types/database_errors.h"
 
 namespace assent::adapters::postgres {

@@ -2,7 +2,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "adapters/postgres/inspect.h"
+#include "adapters/postgres/finish/inspect.h"
 
 namespace assent::adapters::postgres {
 namespace {
