@@ -3,9 +3,6 @@ assent_test(NAME repo_test LABEL unit OF_FILES LIBS assent::base SOURCES rooms_t
 # Its first run fetches Prometheus.
 assent_test(NAME prometheus_test LABEL unit NOT_DEFAULT ONE_THREAD LIBS assent::test_prometheus
   SOURCES prometheus_test.cc)
-# Its first run fetches what Kubernetes publishes.
-assent_test(NAME kubernetes_manifests_test LABEL unit NOT_DEFAULT OF_FILES
-  LIBS assent::test_manifests SOURCES kubernetes_test.cc)
 
 if(TARGET assentd AND TARGET assent-agent AND TARGET assentctl)
   assent_test(NAME release_binaries_test LABEL unit LIBS assent::base

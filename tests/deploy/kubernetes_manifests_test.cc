@@ -83,7 +83,7 @@ TEST_F(KubernetesTest, ThePublishedSchemaAllowsIt) {
   auto check = [&](const json& objects) {
     EXPECT_TRUE(test_support::WriteFile(dir.File("objects"), objects.dump()).ok());
     auto ran = test_support::Run({"/bin/sh", "-c", "node \"$0\" \"$1\" <\"$2\"",
-                                  tests::SourceDir() + "/tests/repo/kubernetes/check-schema.js",
+                                  tests::SourceDir() + "/tests/deploy/kubernetes/check-schema.js",
                                   folder, dir.File("objects")},
                                  {}, {}, dir.File("check"), seconds(60));
     EXPECT_TRUE(ran.ok()) << ran.status().ToString();
