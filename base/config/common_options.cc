@@ -11,6 +11,9 @@ void AddCommonOptions(OptionSet& set, CommonOptions& o, const std::string& api_e
       "or port 0 disables it.";
   set.Add("http_listen", &o.http_listen,
           "Listen address for /metrics and /healthz, HOST:PORT." + http_rules);
+  set.Add("http_idle_timeout_ms", &o.http_idle_timeout,
+          "Time without progress after which a connection to http_listen is closed.")
+      .Between(100, 30'000);
   set.Add("api_listen", &o.api_listen,
           "Listen address for the HTTP API (docs/guides/http.md), HOST:PORT, such as " +
               api_example + "." + http_rules);

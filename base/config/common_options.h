@@ -1,6 +1,7 @@
 // The options that assentd and assent-agent share.
 #pragma once
 
+#include <chrono>
 #include <string>
 #include <vector>
 
@@ -13,6 +14,7 @@ namespace assent {
 struct CommonOptions {
   std::string listen;
   std::string http_listen;
+  std::chrono::milliseconds http_idle_timeout{2'000};
   std::string api_listen{};  // Empty: no HTTP API.
   bool bare_error_details = false;
   bool direct_connections = true;

@@ -61,7 +61,7 @@ Result<std::unique_ptr<Server>> Server::Start(const ServerOptions& options,
                        .body_bytes_max = 1024,
                        .requests_max = kThreads,
                        .read_only = true,
-                       .idle_timeout = std::chrono::seconds(kSilenceSecondsMax),
+                       .idle_timeout = options.idle_timeout,
                        .handle = std::bind_front(ShowPage, std::move(pages), options.guard),
                        .refuse = RefusePage,
                        .guard = options.guard});

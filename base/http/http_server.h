@@ -2,6 +2,7 @@
 // which share no lock with transaction processing.
 #pragma once
 
+#include <chrono>
 #include <cstddef>
 #include <functional>
 #include <map>
@@ -24,9 +25,6 @@ using Handler = std::function<Reply()>;
 
 // Handlers that run at the same time. A connection needs no thread while it sends or receives.
 inline constexpr size_t kThreads = 4;
-// How long a client may stay silent, in seconds, before its connection is closed. One answer to a
-// connection.
-inline constexpr int kSilenceSecondsMax = 2;
 
 // No pages at all: the address is empty, or its port is 0.
 bool IsOff(const std::string& address);
@@ -41,6 +39,8 @@ struct ServerOptions {
   // Not empty: HTTPS, with the same files and the same rules as every other door. With ca_file,
   // clients must show a certificate.
   tls::TlsFiles tls;
+  // Closes a connection that makes no progress. Each connection gets one response.
+  std::chrono::milliseconds idle_timeout{};
   access::Guard* guard = nullptr;  // If set, all pages but the health checks need a role.
 };
 

@@ -207,6 +207,7 @@ Status Server::OpenPages() {
       http::Server::Start({.option = "http_listen",
                            .address = options_.http_listen,
                            .tls = options_.tls,
+                           .idle_timeout = options_.http_idle_timeout,
                            .guard = &guard_},
                           {{"/healthz", health}, {"/metrics", scrape}, {"/readyz", health}});
   if (!pages.ok()) return pages.status();

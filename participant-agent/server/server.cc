@@ -95,7 +95,7 @@ Result<std::unique_ptr<Server>> Server::Start(const Options& options, ManagerFac
     if (!context.ok()) return context.status();
     security.direct = *std::move(context);
   }
-  server->links_ = std::make_unique<Links>(security, server->inbox_);
+  server->links_ = std::make_unique<Links>(security, options.link_silence_max, server->inbox_);
   server->driver_->DialWith(*server->links_);
   server->voter_links_ = std::make_unique<VoterLinks>(security, server->inbox_);
   server->driver_->AskVotersWith(*server->voter_links_);
@@ -181,6 +181,7 @@ Status Server::OpenPages() {
   auto pages = http::Server::Start({.option = "http_listen",
                                     .address = options_.http_listen,
                                     .tls = options_.tls,
+                                    .idle_timeout = options_.http_idle_timeout,
                                     .guard = &guard_},
                                    {{"/healthz", health}, {"/metrics", scrape}});
   if (!pages.ok()) return pages.status();

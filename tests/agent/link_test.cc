@@ -253,11 +253,15 @@ TEST_F(LinkTest, TellsTheDriverOfEachStreamInOrder) {
 
 TEST_F(LinkTest, ASilentConnectionIsReplaced) {
   Coordinator coordinator;
-  Link link(coordinator.address(), Plain(), inbox_);
+  constexpr std::chrono::hours kSilenceMax{1};
+  Link link(coordinator.address(), Plain(), inbox_, kSilenceMax);
   link.SetHello(HelloOf("a"));
   ASSERT_EQ(NextEvent(), "welcomed");
   const std::string first = coordinator.last_peer();
-  link.CheckSilence(std::chrono::steady_clock::now() + Link::kSilenceMax);
+  testing::internal::CaptureStderr();
+  link.CheckSilence(std::chrono::steady_clock::now() + kSilenceMax / 2);
+  EXPECT_EQ(testing::internal::GetCapturedStderr().find("link_silent"), std::string::npos);
+  link.CheckSilence(std::chrono::steady_clock::now() + kSilenceMax);
   ASSERT_TRUE(coordinator.WaitHellos(2));
   EXPECT_NE(coordinator.last_peer(), first);
 }

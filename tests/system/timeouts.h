@@ -17,11 +17,14 @@ inline constexpr std::chrono::milliseconds kStallTimeout{15'000};
 // Every failover takes one to two of these, so it cannot be as long as the other timeouts.
 inline constexpr std::chrono::milliseconds kLongElectionTimeout{2'500};
 
-// Adds long commit and agent link timeouts to coordinator settings. Existing keys are kept.
+// Adds long timeouts to coordinator settings. Existing keys are kept. A Deployment copies those
+// that agents also have.
 inline test_support::Toml WithLongTimeouts(test_support::Toml settings = {}) {
   settings.emplace("prepare_timeout_ms", std::to_string(kStallTimeout.count()));
   settings.emplace("apply_wait_ms", std::to_string(kStallTimeout.count()));
   settings.emplace("link_silence_max_ms", "60000");
+  settings.emplace("http_idle_timeout_ms", "30000");
+  settings.emplace("inspection_timeout_ms", "8000");  // assentctl waits for 10 s.
   return settings;
 }
 

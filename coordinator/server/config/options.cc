@@ -169,6 +169,10 @@ void DescribeTimes(OptionSet& set, Options& o) {
           "Heartbeat timeout after which an agent is considered disconnected. Heartbeats are sent "
           "every 300 ms.")
       .Between(1'000, 60'000);
+  set.Add("inspection_timeout_ms", &o.inspection_timeout,
+          "Time that the calls which list, show and resolve in-doubt transactions wait for the "
+          "databases. If you raise it, also raise the --timeout of assentctl.")
+      .Between(1'000, 60'000);
   set.Add("election_timeout_ms", &o.election_timeout,
           "Raft election timeout. A follower starts an election after one to two timeouts without "
           "a leader; a leader steps down after one timeout without a quorum. Must be the same on "
@@ -261,6 +265,7 @@ Limits LimitsOf(const Options& o) {
     return static_cast<uint64_t>(now / std::chrono::milliseconds(1));
   };
   limits.link_takeover = o.link_takeover;
+  limits.inspection_timeout = o.inspection_timeout;
   limits.three_phase = o.three_phase;
   limits.one_phase = o.one_phase;
   limits.audit = o.audit;

@@ -61,6 +61,7 @@ struct Options : CommonOptions {
   std::chrono::milliseconds resend_interval_max{30'000};
   std::chrono::milliseconds link_silence_max{3'000};
   std::chrono::milliseconds link_takeover = Limits().link_takeover;  // Only tests change it.
+  std::chrono::milliseconds inspection_timeout = Limits().inspection_timeout;
   std::chrono::milliseconds election_timeout{400};
   std::chrono::milliseconds transfer_drain{5'000};
   std::chrono::milliseconds tick_interval{60'000};

@@ -102,7 +102,7 @@ std::vector<Gtrid> InDoubt::Find(const InDoubtCall& call, const Inspections::Fin
   for (const auto& [gtrid, one] : findings.listed) {
     const AgentAnswer answer = parts_.recorded.AnswerFor(one.gid);
     // A transaction that ended while its database was being listed is not in doubt.
-    const bool relisted = one.prepared_for > Inspections::kPatience &&
+    const bool relisted = one.prepared_for > node_.limits().inspection_timeout &&
                           node_.table().LoggedStateOf(gtrid) == DecisionTable::LoggedState::kEnded;
     if (answer != AgentAnswer::kAbort && answer != AgentAnswer::kHazard && !relisted) continue;
     if (!IsOn(call.resource, one.gid.bqual) || (call.after && !(*call.after < gtrid))) continue;

@@ -24,7 +24,7 @@ bool Inspections::Findings::Answered(const std::string& resource) const {
 void Inspections::Ask(const std::vector<InspectedBranch>& branches, Done done) {
   ByResource by_resource;
   for (const InspectedBranch& one : branches) by_resource[one.gid.bqual.resource].push_back(one);
-  Ask(std::move(by_resource), {}, std::move(done));
+  Ask(std::move(by_resource), {}, node_.limits().inspection_timeout, std::move(done));
 }
 
 void Inspections::AskOnePhase(const std::vector<InspectedBranch>& branches, size_t turn,
@@ -49,7 +49,7 @@ void Inspections::AskAll(const std::vector<InspectedBranch>& branches, Done done
   for (const InspectedBranch& one : branches) by_resource[one.gid.bqual.resource].push_back(one);
   for (const auto& [name, known] : node_.Resources()) by_resource[name];
   Ask(std::move(by_resource), {.list_all = true, .journal = true},
-      [this, done = std::move(done)](Findings findings) {
+      node_.limits().inspection_timeout, [this, done = std::move(done)](Findings findings) {
         auto of_journal = [](const UnaskedResource& one) { return one.resource.empty(); };
         std::ranges::copy_if(findings.unasked, std::back_inserter(findings.unread), of_journal);
         std::erase_if(findings.unasked, of_journal);
@@ -86,17 +86,18 @@ void Inspections::AskJournals(uint64_t round, const ByResource& by_resource) {
 void Inspections::AskListed(const std::set<std::string>& resources, Done done) {
   ByResource by_resource;
   for (const std::string& name : resources) by_resource[name];
-  Ask(std::move(by_resource), {.list_all = true}, std::move(done));
+  Ask(std::move(by_resource), {.list_all = true}, kTimeout, std::move(done));
 }
 
 void Inspections::AskPositions(Done done) {
   ByResource by_resource;
   for (const auto& [name, known] : node_.Resources()) by_resource[name];
-  Ask(std::move(by_resource), {.position = true}, std::move(done));
+  Ask(std::move(by_resource), {.position = true}, kTimeout, std::move(done));
 }
 
-void Inspections::Ask(ByResource by_resource, const link::InspectAsked& form, Done done) {
-  const uint64_t round = questions_.Begin(std::move(done));
+void Inspections::Ask(ByResource by_resource, const link::InspectAsked& form, Duration timeout,
+                      Done done) {
+  const uint64_t round = questions_.Begin(std::move(done), timeout);
   if (form.journal) {
     node_.NoteCatalogGap(&questions_.FindingsOf(round).unasked);
     AskJournals(round, by_resource);

@@ -18,7 +18,6 @@ namespace assent::coordinator {
 // Not thread-safe: the driver thread only.
 class Inspections {
  public:
-  static constexpr std::chrono::seconds kPatience{2};
   static constexpr char kOlderAgent[] = "its version can't report its journal (upgrade it)";
 
   // A branch that a database lists.
@@ -47,11 +46,14 @@ class Inspections {
 
   explicit Inspections(Node& node) : node_(node) {}
 
-  // `done` runs once on the driver thread: within kPatience, or now if there is no agent to ask.
+  // `done` runs once on the driver thread: within Limits::inspection_timeout, or now if there is no
+  // agent to ask.
   void Ask(const std::vector<link::InspectedBranch>& branches, Done done);
   // Asks every resource of the catalog, also for what else it lists of this cluster, and every
   // agent of the catalog for its journal.
   void AskAll(const std::vector<link::InspectedBranch>& branches, Done done);
+
+  // Transactions wait for the next three calls, so those have the fixed kTimeout.
 
   // Like Ask, for the evidence of one-phase commits on one resource. `turn` selects among its
   // agents.
@@ -66,6 +68,8 @@ class Inspections {
   void GiveUpAll() { questions_.GiveUpAll(); }
 
  private:
+  static constexpr std::chrono::seconds kTimeout{2};
+
   // Whether each queried branch has been answered.
   using Asked = std::unordered_map<Gid, bool>;
 
@@ -73,11 +77,11 @@ class Inspections {
 
   // `form` is the template for each request. With `form.journal`, agents also report their
   // journals.
-  void Ask(ByResource by_resource, const link::InspectAsked& form, Done done);
+  void Ask(ByResource by_resource, const link::InspectAsked& form, Duration timeout, Done done);
   void AskJournals(uint64_t round, const ByResource& by_resource);
 
   Node& node_;
-  AgentQuestions<Findings, Asked> questions_{node_, kPatience};
+  AgentQuestions<Findings, Asked> questions_{node_, kTimeout};
 };
 
 }  // namespace assent::coordinator

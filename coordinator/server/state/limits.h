@@ -57,6 +57,8 @@ struct Limits {
   std::chrono::milliseconds end_delay{100};
   // A new link replaces one with the same agent id that has been silent for this long.
   std::chrono::milliseconds link_takeover{1'000};
+  // How long an operator's call waits for agents to inspect prepared branches.
+  std::chrono::milliseconds inspection_timeout{2'000};
 
   // Whether every coordinator of the group can read the records of three-phase commits.
   bool three_phase = false;

@@ -138,6 +138,10 @@ void AddOptions(OptionSet& set, Options* options) {
           "FINISHER_APP), if the database ties the branch to its session. After that the agent "
           "terminates the connection and rolls back.")
       .Between(1, 600'000);
+  set.Add("link_silence_max_ms", &options->link_silence_max,
+          "Time without a message after which the connection to a coordinator is replaced. "
+          "Heartbeats are sent every 300 ms.")
+      .Between(1'000, 60'000);
   set.Add("repin", &options->repin,
           "Bind the agent to a different cluster, or to a restored or recreated group. Use it for "
           "one start, as the flag --repin, after permanently stopping all nodes of the previous "

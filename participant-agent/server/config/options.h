@@ -62,6 +62,7 @@ struct Options : CommonOptions {
   std::chrono::milliseconds lock_timeout{5'000};
   bool find_deadlocks = true;
   std::chrono::milliseconds finish_grace{2'000};
+  std::chrono::milliseconds link_silence_max{3'000};
   bool repin = false;
   std::vector<ResourceOptions> resources;
   std::chrono::milliseconds outbox_poll{50};

@@ -32,10 +32,12 @@ std::shared_ptr<grpc::Channel> MakeChannel(
 
 }  // namespace
 
-Link::Link(std::string target, const LinkSecurity& security, EventInbox& driver)
+Link::Link(std::string target, const LinkSecurity& security, EventInbox& driver,
+           Duration silence_max)
     : target_(std::move(target)),
       driver_(driver),
       security_(security),
+      silence_max_(silence_max),
       thread_([this] { Run(); }) {}
 
 Link::~Link() {
@@ -77,7 +79,7 @@ void Link::Send(link::AgentInput said) {
 
 void Link::CheckSilence(MonotonicTime now) {
   MutexLock lock(mutex_);
-  if (stream_ == nullptr || now - stream_->LastHeard() < kSilenceMax) return;
+  if (stream_ == nullptr || now - stream_->LastHeard() < silence_max_) return;
   if (!std::exchange(silent_, true)) LogWarning("link_silent", {{"coordinator", target_}});
   stream_->Cancel();
 }

@@ -33,7 +33,9 @@ struct LinkSecurity {
 
 class Link final : public CoordinatorLink {
  public:
-  Link(std::string target, const LinkSecurity& security, EventInbox& driver);
+  // CheckSilence cancels a stream on which nothing has arrived for `silence_max`.
+  Link(std::string target, const LinkSecurity& security, EventInbox& driver,
+       Duration silence_max = Duration::max());
   ~Link() override;
   Link(const Link&) = delete;
   Link& operator=(const Link&) = delete;
@@ -54,7 +56,6 @@ class Link final : public CoordinatorLink {
   }
 
   static constexpr auto kHeartbeat = std::chrono::milliseconds(300);
-  static constexpr auto kSilenceMax = std::chrono::seconds(3);
 
  private:
   static constexpr auto kDialAgainMin = std::chrono::milliseconds(50);
@@ -73,6 +74,7 @@ class Link final : public CoordinatorLink {
   const std::string target_;
   EventInbox& driver_;
   const LinkSecurity security_;
+  const Duration silence_max_;
   // Link thread only.
   std::shared_ptr<grpc::ChannelCredentials> credentials_;  // Of the stub's channel.
   std::shared_ptr<grpc::Channel> channel_;

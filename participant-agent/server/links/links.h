@@ -15,12 +15,12 @@ namespace assent::agent {
 class Links final : public Dialler {
  public:
   // `driver` must outlive this object.
-  Links(LinkSecurity security, EventInbox& driver)
-      : security_(std::move(security)), driver_(driver) {}
+  Links(LinkSecurity security, Duration silence_max, EventInbox& driver)
+      : security_(std::move(security)), silence_max_(silence_max), driver_(driver) {}
 
   Link* Dial(const std::string& target) override EXCLUDES(mutex_) {
     MutexLock lock(mutex_);
-    links_.push_back(std::make_unique<Link>(target, security_, driver_));
+    links_.push_back(std::make_unique<Link>(target, security_, driver_, silence_max_));
     return links_.back().get();
   }
 
@@ -34,6 +34,7 @@ class Links final : public Dialler {
 
  private:
   const LinkSecurity security_;
+  const Duration silence_max_;
   EventInbox& driver_;
   mutable Mutex mutex_;
   std::vector<std::unique_ptr<Link>> links_ GUARDED_BY(mutex_);

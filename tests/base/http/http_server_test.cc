@@ -2,6 +2,7 @@
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+#include <poll.h>
 
 #include <atomic>
 #include <chrono>
@@ -15,6 +16,7 @@
 #include "tests/support/network/raw_connection.h"
 #include "tests/support/process/process.h"
 #include "tests/support/process/temp_dir.h"
+#include "tests/support/wait.h"
 
 namespace assent::http {
 namespace {
@@ -28,15 +30,16 @@ using ::testing::Not;
 class HttpServerTest : public ::testing::Test {
  protected:
   Result<std::unique_ptr<Server>> Start(const tls::TlsFiles& tls = {}) {
-    return Server::Start({.option = "http_listen", .address = endpoint_, .tls = tls},
-                         {{"/healthz",
-                           [] {
-                             return Reply{503, "application/json", "{}\n"};
-                           }},
-                          {"/metrics", [this] {
-                             ++scrapes_;
-                             return Reply{200, "text/plain; version=0.0.4", "x 1\n"};
-                           }}});
+    return Server::Start(
+        {.option = "http_listen", .address = endpoint_, .tls = tls, .idle_timeout = idle_timeout_},
+        {{"/healthz",
+          [] {
+            return Reply{503, "application/json", "{}\n"};
+          }},
+         {"/metrics", [this] {
+            ++scrapes_;
+            return Reply{200, "text/plain; version=0.0.4", "x 1\n"};
+          }}});
   }
   void Serve() {
     auto server = Start();
@@ -46,6 +49,7 @@ class HttpServerTest : public ::testing::Test {
 
   const uint16_t port_ = test_support::PickFreePort();
   const std::string endpoint_ = "127.0.0.1:" + std::to_string(port_);
+  std::chrono::milliseconds idle_timeout_ = test_support::kHangTimeout;
   std::atomic<int> scrapes_{0};
   std::unique_ptr<Server> server_;
 };
@@ -130,6 +134,15 @@ TEST_F(HttpServerTest, SilentClientsDoNotKeepOthersOut) {
   auto metrics = HttpGet(endpoint_, "/metrics");
   ASSERT_TRUE(metrics.ok()) << metrics.status().ToString();
   EXPECT_EQ(metrics->status, 200);
+}
+
+TEST_F(HttpServerTest, TheIdleTimeoutClosesASilentConnection) {
+  idle_timeout_ = std::chrono::milliseconds(100);
+  Serve();
+  const RawConnection silent(port_);
+  pollfd closed{.fd = silent.fd(), .events = POLLRDHUP, .revents = 0};
+  // Without the idle timeout, the connection would stay open for 30 s.
+  EXPECT_EQ(poll(&closed, 1, 20'000), 1);
 }
 
 TEST_F(HttpServerTest, StopsWhileClientsHoldConnections) {

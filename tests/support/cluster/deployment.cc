@@ -21,6 +21,11 @@ AgentOptions MakeAgentOptions(const DeploymentOptions& options,
   agent.coordinators = coordinators;
   agent.resources = {{kind, connect, {}}};
   agent.settings = options.agent_settings;
+  for (const auto& setting : options.coordinator_settings) {
+    if (setting.first == "link_silence_max_ms" || setting.first == "http_idle_timeout_ms") {
+      agent.settings.insert(setting);
+    }
+  }
   if (options.three_phase) {
     agent.settings["voter_listen"] = TomlString("127.0.0.1:" + std::to_string(PickFreePort()));
   }

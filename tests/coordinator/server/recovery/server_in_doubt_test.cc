@@ -159,6 +159,20 @@ TEST_F(InDoubtTest, AsksTheDatabasesAndNamesWhoeverIsSilent) {
   Answer(*my_, {pair.my});  // Too late, and harmless.
 }
 
+TEST_F(InDoubtTest, TheInspectionTimeoutIsAdjustable) {
+  limits_.inspection_timeout = std::chrono::seconds(9);
+  Restart();
+  pg_ = DialAgent("agent-pg", "pg", true);
+  my_ = DialAgent("agent-my", "my", true);
+  CommitPair(BeginPair());
+  auto list = List({.inspect = true});
+  Pass(std::chrono::seconds(8));
+  EXPECT_FALSE(list.answered());
+  Pass(std::chrono::seconds(2));
+  ASSERT_TRUE(list.answered());
+  EXPECT_THAT(list->unasked.at(0).reason, HasSubstr("did not respond within 9 s"));
+}
+
 TEST_F(InDoubtTest, DoesNotAskOlderAgents) {
   const Pair pair = BeginPair();
   CommitPair(pair);
