@@ -58,12 +58,12 @@ include(AssentPrecompile)
 enable_testing()
 
 # Rooms that hold parts with gRPC and parts without ask ASSENT_GRPC themselves.
-foreach(room IN ITEMS base txlog txlog/raft txlog/etcd/core adapters outbox quorum coordinator/core coordinator/server coordinator/tracing
+foreach(room IN ITEMS base base/http txlog txlog/raft txlog/etcd/core adapters outbox quorum coordinator/core coordinator/server coordinator/tracing
         participant-agent/core participant-agent/journal participant-agent/server ctl/certs)
   add_subdirectory(${room})
 endforeach()
 if(ASSENT_GRPC)
-  foreach(room IN ITEMS proto link base/health base/rpc base/direct base/http http-api txlog/etcd coordinator/offline client ctl examples)
+  foreach(room IN ITEMS proto link base/health base/rpc base/direct http-api txlog/etcd coordinator/offline client ctl examples)
     add_subdirectory(${room})
   endforeach()
 endif()

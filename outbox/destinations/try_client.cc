@@ -1,8 +1,8 @@
 // Sends the tries of an HTTP service, one at a time.
 #include <atomic>
 
+#include "base/http/poster.h"
 #include "outbox/destinations/destination.h"
-#include "outbox/destinations/http_poster.h"
 #include "outbox/destinations/webhook_request.h"
 #include "outbox/destinations/webhook_signature.h"
 
@@ -14,7 +14,8 @@ constexpr size_t kTryBodyBytesMax = 1 << 20;
 class HttpTryClient final : public TryClient {
  public:
   explicit HttpTryClient(const DestinationSettings& settings)
-      : key_(DecodeWebhookSecret(settings.secret).value()), poster_(settings, kTryBodyBytesMax) {}
+      : key_(DecodeWebhookSecret(settings.secret).value()),
+        poster_(WebhookPosterOptions(settings, kTryBodyBytesMax)) {}
 
   Result<Response> Post(const Message& message) override {
     cancelled_ = false;
@@ -22,13 +23,13 @@ class HttpTryClient final : public TryClient {
     if (!request.ok()) return request.status();
     poster_.Start(0, *std::move(request));
     while (!cancelled_) {
-      std::vector<HttpOutcome> ended = poster_.Wait();
+      std::vector<http::PostOutcome> ended = poster_.Wait();
       if (ended.empty()) continue;
-      HttpOutcome& outcome = ended.front();
-      if (outcome.kind == HttpOutcome::Kind::kTooLarge) {
+      http::PostOutcome& outcome = ended.front();
+      if (outcome.kind == http::PostOutcome::Kind::kTooLarge) {
         return Status(Code::kOutOfRange, "the body of the response exceeds 1 MiB");
       }
-      if (outcome.kind != HttpOutcome::Kind::kAnswered) return Unavailable(outcome.error);
+      if (outcome.kind != http::PostOutcome::Kind::kAnswered) return Unavailable(outcome.error);
       return Response{outcome.status, std::move(outcome.body)};
     }
     poster_.Abandon();
@@ -42,7 +43,7 @@ class HttpTryClient final : public TryClient {
 
  private:
   const std::string key_;
-  HttpPoster poster_;
+  http::Poster poster_;
   std::atomic<bool> cancelled_ = false;
 };
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <atomic>
 
-#include "outbox/destinations/http_poster.h"
+#include "base/http/poster.h"
 #include "outbox/destinations/webhook_request.h"
 #include "outbox/destinations/webhook_signature.h"
 
@@ -13,7 +13,7 @@ namespace {
 // A response's body is read only to keep its connection. It may echo the payload, so it is unused.
 constexpr size_t kWebhookBodyBytesMax = 64 << 10;
 
-Receipt ReceiptOf(const HttpOutcome& outcome) {
+Receipt ReceiptOf(const http::PostOutcome& outcome) {
   // These statuses concern the endpoint or its configuration, not one message.
   constexpr int kOfEndpoint[] = {401, 403, 404, 405, 407, 408, 429, 502, 503, 504};
   const int status = outcome.status;
@@ -36,15 +36,15 @@ class WebhookBreaker {
  public:
   explicit WebhookBreaker(size_t concurrency) : timeouts_max_(std::max<size_t>(concurrency, 2)) {}
 
-  void Record(const HttpOutcome& outcome, const Receipt& receipt) {
+  void Record(const http::PostOutcome& outcome, const Receipt& receipt) {
     if (final_) return;
     if (receipt.kind != Receipt::Kind::kUnavailable) {
       failures_in_row_ = 0;
       return;
     }
     ++failures_in_row_;
-    timeouts_ += outcome.kind == HttpOutcome::Kind::kTimedOut;
-    final_ = outcome.kind == HttpOutcome::Kind::kUnreachable ||
+    timeouts_ += outcome.kind == http::PostOutcome::Kind::kTimedOut;
+    final_ = outcome.kind == http::PostOutcome::Kind::kUnreachable ||
              receipt.retry_after > Milliseconds(0) || timeouts_ >= timeouts_max_;
     cause_ = receipt;
   }
@@ -71,7 +71,7 @@ class Webhook final : public Destination {
   explicit Webhook(const DestinationSettings& settings)
       : key_(DecodeWebhookSecret(settings.secret).value()),
         concurrency_(settings.concurrency),
-        poster_(settings, kWebhookBodyBytesMax) {}
+        poster_(WebhookPosterOptions(settings, kWebhookBodyBytesMax)) {}
 
   std::vector<Receipt> Send(const std::vector<const Message*>& messages) override {
     std::vector<Receipt> receipts(messages.size(), {Receipt::Kind::kUnavailable, "interrupted"});
@@ -91,7 +91,7 @@ class Webhook final : public Destination {
         for (; next < messages.size(); ++next) receipts[next] = breaker.Unsent();
         break;
       }
-      for (const HttpOutcome& outcome : poster_.Wait()) {
+      for (const http::PostOutcome& outcome : poster_.Wait()) {
         receipts[outcome.tag] = ReceiptOf(outcome);
         breaker.Record(outcome, receipts[outcome.tag]);
       }
@@ -108,7 +108,7 @@ class Webhook final : public Destination {
  private:
   const std::string key_;
   const size_t concurrency_;
-  HttpPoster poster_;
+  http::Poster poster_;
   std::atomic<bool> interrupted_ = false;
 };
 

@@ -53,14 +53,26 @@ std::string JsonString(const std::string& text) {
 
 }  // namespace
 
-Result<WebhookRequest> MakeWebhookRequest(const Message& message, std::string_view key,
-                                          std::chrono::system_clock::time_point now) {
+http::PosterOptions WebhookPosterOptions(const DestinationSettings& settings,
+                                         size_t response_bytes_max) {
+  return {.url = settings.url,
+          .user_agent = "assent-agent",
+          .ca_file = settings.tls_ca_file,
+          .cert_file = settings.tls_cert_file,
+          .key_file = settings.tls_key_file,
+          .connections_max = settings.concurrency,
+          .timeout = settings.timeout,
+          .response_bytes_max = response_bytes_max};
+}
+
+Result<http::PostRequest> MakeWebhookRequest(const Message& message, std::string_view key,
+                                             std::chrono::system_clock::time_point now) {
   bool has_type = false;
   for (const auto& [name, value] : message.headers) {
     if (Status status = CheckHttpHeader(name, value); !status.ok()) return status;
     has_type |= LowerHeaderName(name) == "content-type";
   }
-  WebhookRequest request{.headers = message.headers};
+  http::PostRequest request{.headers = message.headers};
   std::string id = message.row.id;
   if (message.operation == Operation::kMessage) {
     request.body = message.payload;

@@ -2,23 +2,21 @@
 #pragma once
 
 #include <chrono>
-#include <string>
+#include <cstddef>
 #include <string_view>
-#include <utility>
-#include <vector>
 
+#include "base/http/poster.h"
 #include "base/status.h"
 #include "outbox/core/message.h"
+#include "outbox/destinations/destination.h"
 
 namespace assent::outbox {
 
-struct WebhookRequest {
-  std::vector<std::pair<std::string, std::string>> headers;
-  std::string body;
-};
+http::PosterOptions WebhookPosterOptions(const DestinationSettings& settings,
+                                         size_t response_bytes_max);
 
 // Signs with `key`. INVALID_ARGUMENT: a header of the message is invalid or reserved.
-Result<WebhookRequest> MakeWebhookRequest(const Message& message, std::string_view key,
-                                          std::chrono::system_clock::time_point now);
+Result<http::PostRequest> MakeWebhookRequest(const Message& message, std::string_view key,
+                                             std::chrono::system_clock::time_point now);
 
 }  // namespace assent::outbox

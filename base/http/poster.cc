@@ -1,4 +1,4 @@
-#include "outbox/destinations/http_poster.h"
+#include "base/http/poster.h"
 
 #include <algorithm>
 #include <utility>
@@ -7,9 +7,9 @@
 #include "base/concat.h"
 #include "base/visible.h"
 
-namespace assent::outbox {
+namespace assent::http {
 
-struct HttpPoster::Transfer {
+struct Poster::Transfer {
   ~Transfer() {
     curl_easy_cleanup(easy);
     curl_slist_free_all(headers);
@@ -34,8 +34,8 @@ struct HttpPoster::Transfer {
     return bytes;
   }
 
-  HttpOutcome Finish(CURLcode code) {
-    using Kind = HttpOutcome::Kind;
+  PostOutcome Finish(CURLcode code) {
+    using Kind = PostOutcome::Kind;
     if (code != CURLE_OK && !too_large) {
       long sent_bytes = 0;
       curl_easy_getinfo(easy, CURLINFO_REQUEST_SIZE, &sent_bytes);
@@ -67,49 +67,48 @@ struct HttpPoster::Transfer {
   char error[CURL_ERROR_SIZE] = {};
 };
 
-HttpPoster::HttpPoster(DestinationSettings settings, size_t body_bytes_max)
-    : settings_(std::move(settings)), body_bytes_max_(body_bytes_max) {
+Poster::Poster(PosterOptions options) : options_(std::move(options)) {
   static const CURLcode initialized = curl_global_init(CURL_GLOBAL_DEFAULT);
   multi_ = curl_multi_init();
   ASSENT_CHECK(initialized == CURLE_OK && multi_ != nullptr);
   // The default shrinks with the number of requests, which closes connections after each batch.
-  curl_multi_setopt(multi_, CURLMOPT_MAXCONNECTS, static_cast<long>(settings_.concurrency));
+  curl_multi_setopt(multi_, CURLMOPT_MAXCONNECTS, static_cast<long>(options_.connections_max));
 }
 
-HttpPoster::~HttpPoster() {
+Poster::~Poster() {
   Abandon();
   curl_multi_cleanup(multi_);
 }
 
-void HttpPoster::Configure(Transfer& transfer) const {
-  transfer.Set(CURLOPT_URL, settings_.url.c_str());
+void Poster::Configure(Transfer& transfer) const {
+  transfer.Set(CURLOPT_URL, options_.url.c_str());
   transfer.Set(CURLOPT_PROTOCOLS_STR, "http,https");
   transfer.Set(CURLOPT_PROXY, "");  // Overrides the environment.
   // With HTTP/2, a connection that has gone silent would be reused after its requests time out.
   transfer.Set(CURLOPT_HTTP_VERSION, static_cast<long>(CURL_HTTP_VERSION_1_1));
-  transfer.Set(CURLOPT_USERAGENT, "assent-agent");
-  transfer.Set(CURLOPT_TIMEOUT_MS, static_cast<long>(settings_.timeout.count()));
+  transfer.Set(CURLOPT_USERAGENT, options_.user_agent.c_str());
+  transfer.Set(CURLOPT_TIMEOUT_MS, static_cast<long>(options_.timeout.count()));
   transfer.Set(CURLOPT_NOSIGNAL, 1L);
   transfer.Set(CURLOPT_QUICK_EXIT, 1L);  // Does not wait for the thread of a hanging name lookup.
   transfer.Set(CURLOPT_TCP_KEEPALIVE, 1L);
   transfer.Set(CURLOPT_SSLVERSION, static_cast<long>(CURL_SSLVERSION_TLSv1_2));
-  if (!settings_.tls_ca_file.empty()) {
-    transfer.Set(CURLOPT_CAINFO, settings_.tls_ca_file.c_str());
+  if (!options_.ca_file.empty()) {
+    transfer.Set(CURLOPT_CAINFO, options_.ca_file.c_str());
     // Otherwise the system's directory would be trusted too.
     transfer.Set(CURLOPT_CAPATH, static_cast<const char*>(nullptr));
     transfer.Set(CURLOPT_CA_CACHE_TIMEOUT, 0L);  // Each connection reads the current file.
   }
-  if (!settings_.tls_cert_file.empty()) {
-    transfer.Set(CURLOPT_SSLCERT, settings_.tls_cert_file.c_str());
-    transfer.Set(CURLOPT_SSLKEY, settings_.tls_key_file.c_str());
+  if (!options_.cert_file.empty()) {
+    transfer.Set(CURLOPT_SSLCERT, options_.cert_file.c_str());
+    transfer.Set(CURLOPT_SSLKEY, options_.key_file.c_str());
   }
 }
 
-void HttpPoster::Start(size_t tag, WebhookRequest request) {
+void Poster::Start(size_t tag, PostRequest request) {
   auto transfer = std::make_unique<Transfer>();
   transfer->tag = tag;
   transfer->body = std::move(request.body);
-  transfer->response_bytes_max = body_bytes_max_;
+  transfer->response_bytes_max = options_.response_bytes_max;
   for (const auto& [name, value] : request.headers) {
     // In libcurl, "Name:" removes a header and "Name;" sends an empty one.
     const bool blank = value.find_first_not_of(' ') == value.npos;
@@ -129,12 +128,12 @@ void HttpPoster::Start(size_t tag, WebhookRequest request) {
   transfers_.emplace(easy, std::move(transfer));
 }
 
-std::vector<HttpOutcome> HttpPoster::Wait() {
+std::vector<PostOutcome> Poster::Wait() {
   // libcurl shortens the wait to its next timer, which is immediate for a new request.
   curl_multi_poll(multi_, nullptr, 0, 1000, nullptr);
   int count = 0;
   curl_multi_perform(multi_, &count);
-  std::vector<HttpOutcome> outcomes;
+  std::vector<PostOutcome> outcomes;
   while (const CURLMsg* done = curl_multi_info_read(multi_, &count)) {
     const auto ended = transfers_.extract(done->easy_handle);
     outcomes.push_back(ended.mapped()->Finish(done->data.result));
@@ -143,11 +142,11 @@ std::vector<HttpOutcome> HttpPoster::Wait() {
   return outcomes;
 }
 
-void HttpPoster::Wake() { curl_multi_wakeup(multi_); }
+void Poster::Wake() { curl_multi_wakeup(multi_); }
 
-void HttpPoster::Abandon() {
+void Poster::Abandon() {
   for (const auto& [easy, transfer] : transfers_) curl_multi_remove_handle(multi_, easy);
   transfers_.clear();
 }
 
-}  // namespace assent::outbox
+}  // namespace assent::http
