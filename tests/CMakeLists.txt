@@ -1,4 +1,5 @@
 # tests mirror the rooms. cmake/AssentTest.cmake explains the labels.
+pkg_check_modules(HTTPLIB REQUIRED IMPORTED_TARGET cpp-httplib)
 set(ASSENT_TEST_FLAGS "" CACHE STRING "Compiler flags for tests and their support, after all others")
 add_subdirectory(simulation)
 

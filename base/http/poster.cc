@@ -42,7 +42,9 @@ struct Poster::Transfer {
       const Kind sent = code == CURLE_OPERATION_TIMEDOUT ? Kind::kTimedOut : Kind::kBroken;
       return {.tag = tag,
               .kind = sent_bytes == 0 ? Kind::kUnreachable : sent,
-              .error = Visible(error[0] != '\0' ? error : curl_easy_strerror(code))};
+              .error = Visible(error[0] != '\0' ? error : curl_easy_strerror(code)),
+              .cause = curl_easy_strerror(code),
+              .certificate_rejected = code == CURLE_PEER_FAILED_VERIFICATION};
     }
     constexpr curl_off_t kRetryAfterSecondsMax = 3600;
     long status = 0;
@@ -88,6 +90,9 @@ void Poster::Configure(Transfer& transfer) const {
   transfer.Set(CURLOPT_HTTP_VERSION, static_cast<long>(CURL_HTTP_VERSION_1_1));
   transfer.Set(CURLOPT_USERAGENT, options_.user_agent.c_str());
   transfer.Set(CURLOPT_TIMEOUT_MS, static_cast<long>(options_.timeout.count()));
+  transfer.Set(CURLOPT_CONNECTTIMEOUT_MS, static_cast<long>(options_.connect_timeout.count()));
+  transfer.Set(CURLOPT_LOW_SPEED_LIMIT, 1L);
+  transfer.Set(CURLOPT_LOW_SPEED_TIME, static_cast<long>(options_.stall_timeout.count()));
   transfer.Set(CURLOPT_NOSIGNAL, 1L);
   transfer.Set(CURLOPT_QUICK_EXIT, 1L);  // Does not wait for the thread of a hanging name lookup.
   transfer.Set(CURLOPT_TCP_KEEPALIVE, 1L);
@@ -97,10 +102,17 @@ void Poster::Configure(Transfer& transfer) const {
     // Otherwise the system's directory would be trusted too.
     transfer.Set(CURLOPT_CAPATH, static_cast<const char*>(nullptr));
     transfer.Set(CURLOPT_CA_CACHE_TIMEOUT, 0L);  // Each connection reads the current file.
+  } else {
+    if (!options_.system_ca_file.empty())
+      transfer.Set(CURLOPT_CAINFO, options_.system_ca_file.c_str());
+    if (!options_.system_ca_directory.empty())
+      transfer.Set(CURLOPT_CAPATH, options_.system_ca_directory.c_str());
   }
   if (!options_.cert_file.empty()) {
     transfer.Set(CURLOPT_SSLCERT, options_.cert_file.c_str());
     transfer.Set(CURLOPT_SSLKEY, options_.key_file.c_str());
+    transfer.Set(CURLOPT_KEYPASSWD,
+                 "");  // OpenSSL would prompt for the password of an encrypted key.
   }
 }
 

@@ -8,6 +8,7 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -17,10 +18,15 @@ struct PosterOptions {
   std::string url;
   std::string user_agent;
   std::string ca_file{};  // Empty: the system's authorities.
+  // Without ca_file, these replace the locations of the system's authorities unless they are empty.
+  std::string system_ca_file{};
+  std::string system_ca_directory{};
   std::string cert_file{};
   std::string key_file{};
-  size_t connections_max = 1;            // The idle connections that are kept.
-  std::chrono::milliseconds timeout{0};  // Of a whole request. 0: none.
+  size_t connections_max = 1;                    // The idle connections that are kept.
+  std::chrono::milliseconds timeout{0};          // Of a whole request. 0: none.
+  std::chrono::milliseconds connect_timeout{0};  // Includes the TLS handshake. 0: libcurl's.
+  std::chrono::seconds stall_timeout{0};         // For a request that makes no progress. 0: none.
   size_t response_bytes_max = 0;
 };
 
@@ -43,6 +49,8 @@ struct PostOutcome {
   std::string body{};
   std::chrono::seconds retry_after{0};  // At most an hour.
   std::string error{};                  // Without a status: the reason. Contains no credentials.
+  std::string_view cause{};             // The same in a fixed text, without addresses or durations.
+  bool certificate_rejected = false;    // The server's certificate could not be verified.
 };
 
 // Not thread-safe, except for Wake.

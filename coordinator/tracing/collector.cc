@@ -1,18 +1,17 @@
 #include "coordinator/tracing/collector.h"
 
-#include <httplib.h>
-
 #include <algorithm>
 #include <charconv>
 #include <chrono>
+#include <cstdlib>
 #include <cstring>
-#include <ctime>
-#include <limits>
-#include <memory>
 #include <nlohmann/json.hpp>
 #include <utility>
+#include <vector>
 
+#include "base/concat.h"
 #include "base/config/options.h"
+#include "base/http/compression.h"
 #include "base/net/address.h"
 
 namespace assent::coordinator {
@@ -22,8 +21,6 @@ constexpr std::string_view kTracesPath = "/v1/traces";
 // Of an answer. A collector has little to say.
 constexpr size_t kAnswerBytesMax = 64 << 10;
 constexpr size_t kMessageBytesMax = 512;
-// A program that ends may have to wait for it.
-constexpr std::chrono::seconds kConnectMax{2};
 
 bool StandsInUrl(unsigned char c) { return c > ' ' && c < 0x7F && !std::strchr("\"<>\\^`{|}", c); }
 
@@ -50,15 +47,6 @@ void ReadBody(const std::string& body, CollectorAnswer* answer) {
   }
 }
 
-// Retry-After is a number of seconds or an HTTP date.
-int RetryAfterSeconds(const std::string& value) {
-  std::tm date{};
-  if (::strptime(value.c_str(), "%a, %d %b %Y %H:%M:%S GMT", &date) == nullptr)
-    return NumberIn(value);
-  return static_cast<int>(std::clamp<std::time_t>(::timegm(&date) - std::time(nullptr), 0,
-                                                  std::numeric_limits<int>::max()));
-}
-
 // A collector may quote the credentials that it rejects, with or without a scheme such as "Bearer".
 std::string WithoutSecrets(const std::string& message, const KeyValues& headers) {
   std::string masked = message;
@@ -73,84 +61,45 @@ std::string WithoutSecrets(const std::string& message, const KeyValues& headers)
   return masked;
 }
 
-Result<std::unique_ptr<httplib::ClientImpl>> MakeHttpClient(const CollectorUrl& at,
-                                                            const tls::TlsFiles& files) {
-  // The library's own reading of an URL knows no IPv6 address with letters.
-  if (!at.tls) return std::make_unique<httplib::ClientImpl>(at.host, NumberIn(at.port));
-  auto client = std::make_unique<httplib::SSLClient>(at.host, NumberIn(at.port));
-  if (!client->is_valid()) return Unavailable("OpenSSL cannot be initialized");
-  if (!files.ca_file.empty()) client->set_ca_cert_path(files.ca_file);
-  // SSLClient's constructor would load the certificate without its intermediates.
-  SSL_CTX* context = client->ssl_context();
-  SSL_CTX_set_default_passwd_cb(context, [](char*, int, int, void*) { return -1; });
-  if (!files.cert_file.empty() &&
-      (SSL_CTX_use_certificate_chain_file(context, files.cert_file.c_str()) != 1 ||
-       SSL_CTX_use_PrivateKey_file(context, files.key_file.c_str(), SSL_FILETYPE_PEM) != 1)) {
-    ERR_clear_error();
-    return Unavailable("cannot load the client certificate " + files.cert_file + " with the key " +
-                       files.key_file + ": both must be readable PEM files, and match");
-  }
-  return std::unique_ptr<httplib::ClientImpl>(std::move(client));
+std::string Variable(const char* name) {
+  const char* value = std::getenv(name);
+  return value == nullptr ? "" : value;
 }
 
-httplib::Request MakeExportRequest(const CollectorUrl& at, const KeyValues& headers,
-                                   const std::string& body, bool gzip) {
+http::PosterOptions ExportPosterOptions(const CollectorUrl& at, const tls::TlsFiles& files,
+                                        Duration timeout) {
   const bool v6 = at.host.find(':') != std::string::npos;
-  httplib::Request request;
-  request.method = "POST";
-  request.path = at.path;
-  request.headers = {{"Host", (v6 ? "[" + at.host + "]" : at.host) + ":" + at.port},
-                     {"Content-Type", "application/json"},
-                     {"User-Agent", "assentd/" + std::string(Version()) + " (OTLP exporter; C++)"}};
-  for (const auto& [name, value] : headers) {
-    request.headers.erase(name);
-    request.headers.emplace(name, value);
-  }
-  const auto append = [&request](const char* data, size_t bytes) {
-    request.body.append(data, bytes);
-    return true;
-  };
-  // The library compresses only in calls that cannot limit the size of the response.
-  if (gzip && httplib::detail::gzip_compressor().compress(body.data(), body.size(), /*last=*/true,
-                                                          append)) {
-    request.headers.emplace("Content-Encoding", "gzip");
-  } else {
-    request.body = body;
-  }
+  return {.url = Concat({at.tls ? "https://" : "http://", v6 ? "[" + at.host + "]" : at.host, ":",
+                         at.port, at.path}),
+          .user_agent = Concat({"assentd/", Version(), " (OTLP exporter; C++)"}),
+          .ca_file = files.ca_file,
+          // Unlike OpenSSL, libcurl does not read these variables.
+          .system_ca_file = Variable("SSL_CERT_FILE"),
+          .system_ca_directory = Variable("SSL_CERT_DIR"),
+          .cert_file = files.cert_file,
+          .key_file = files.key_file,
+          .connect_timeout = std::chrono::ceil<std::chrono::seconds>(timeout),
+          .stall_timeout = std::chrono::ceil<std::chrono::seconds>(timeout),
+          .response_bytes_max = kAnswerBytesMax};
+}
+
+http::PostRequest MakeExportRequest(const KeyValues& headers, const std::string& body, bool gzip) {
+  http::PostRequest request{.headers = {{"content-type", "application/json"}},
+                            .body = gzip ? http::Gzip(body) : body};
+  for (const auto& [name, value] : headers) SetValue(request.headers, AsciiLower(name), value);
+  if (gzip) SetValue(request.headers, "content-encoding", "gzip");
   return request;
 }
 
-// cpp-httplib 0.18 has a separate error for a certificate that names another host.
-template <typename HttpError>
-bool IsCertificateError(HttpError error) {
-  if constexpr (requires { HttpError::SSLServerHostnameVerification; }) {
-    if (error == HttpError::SSLServerHostnameVerification) return true;
-  }
-  return error == HttpError::SSLServerVerification;
-}
-
-std::string WhyNot(httplib::Error error, bool tls) {
-  if (IsCertificateError(error)) {
+std::string DescribeFailure(const http::PostOutcome& outcome, bool tls) {
+  if (outcome.certificate_rejected) {
     return "the collector's certificate was rejected: check otlp_tls_ca_file and the host in "
            "otlp_endpoint";
   }
   // With TLS 1.3, a server rejects a client certificate after the client has finished its
   // handshake.
-  const std::string hint =
-      tls ? "; if it requires a client certificate, see otlp_tls_cert_file" : "";
-  switch (error) {
-    case httplib::Error::Connection:
-    case httplib::Error::ConnectionTimeout:
-      return "cannot connect to the collector";
-    case httplib::Error::Read:
-      return "the collector timed out or sent no valid HTTP response" + hint;
-    case httplib::Error::Write:
-      return "the request could not be sent" + hint;
-    case httplib::Error::SSLConnection:
-      return "the TLS handshake failed" + hint;
-    default:
-      return httplib::to_string(error);
-  }
+  return Concat({"no response from the collector: ", outcome.cause,
+                 tls ? "; if it requires a client certificate, see otlp_tls_cert_file" : ""});
 }
 
 }  // namespace
@@ -205,7 +154,7 @@ Collector::Collector(CollectorUrl at, ExportRequestOptions options)
 void Collector::GiveUp() {
   MutexLock lock(mutex_);
   given_up_ = true;
-  if (asking_ != nullptr) asking_->stop();
+  if (posting_ != nullptr) posting_->Wake();
 }
 
 bool Collector::given_up() const {
@@ -218,42 +167,30 @@ Result<CollectorAnswer> Collector::Post(const std::string& body, Duration patien
                                         ? Result<KeyValues>(options_.headers)
                                         : ReadHeadersFile(options_.headers_file);
   if (!headers.ok()) return Unavailable(headers.status().message());
-  const auto made = MakeHttpClient(at_, options_.tls);
-  if (!made.ok()) return made.status();
-  const auto& client = *made;
-  client->set_connection_timeout(std::min<Duration>(patience, kConnectMax));
-  client->set_read_timeout(patience);
-  client->set_write_timeout(patience);
-
-  httplib::Request request = MakeExportRequest(at_, *headers, body, options_.gzip);
+  // A new connection for each request reads the current TLS files.
+  http::Poster poster(ExportPosterOptions(at_, options_.tls, patience));
+  poster.Start(0, MakeExportRequest(*headers, body, options_.gzip));
+  const std::optional<http::PostOutcome> outcome = Await(poster);
+  if (!outcome) return Unavailable("this coordinator is stopping");
+  if (outcome->status == 0) return Unavailable(DescribeFailure(*outcome, at_.tls));
   // The status counts even if the body is too long: a retry would duplicate accepted spans.
-  CollectorAnswer answer;
-  request.response_handler = [&answer](const httplib::Response& response) {
-    answer.status = response.status;
-    answer.retry_after_s = RetryAfterSeconds(response.get_header_value("Retry-After"));
-    return true;
-  };
-  std::string text;
-  request.content_receiver = [&text](const char* data, size_t bytes, uint64_t, uint64_t) {
-    text.append(data, bytes);
-    return text.size() <= kAnswerBytesMax;
-  };
-  {
-    MutexLock lock(mutex_);
-    if (given_up_) return Unavailable("this coordinator is stopping");
-    asking_ = client.get();
-  }
-  const httplib::Result answered = client->send(request);
-  {
-    MutexLock lock(mutex_);
-    asking_ = nullptr;
-  }
-  if (!answered && text.size() <= kAnswerBytesMax)
-    return Unavailable(WhyNot(answered.error(), at_.tls));
-  if (answered) answer.status = answered->status;  // The handler is not called for 204.
-  ReadBody(text, &answer);
+  CollectorAnswer answer{.status = outcome->status, .retry_after = outcome->retry_after};
+  ReadBody(outcome->body, &answer);
   answer.message = WithoutSecrets(answer.message, *headers).substr(0, kMessageBytesMax);
   return answer;
+}
+
+std::optional<http::PostOutcome> Collector::Await(http::Poster& poster) {
+  {
+    MutexLock lock(mutex_);
+    posting_ = &poster;
+  }
+  std::vector<http::PostOutcome> ended;
+  while (ended.empty() && !given_up()) ended = poster.Wait();
+  MutexLock lock(mutex_);
+  posting_ = nullptr;
+  if (ended.empty()) return std::nullopt;
+  return std::move(ended.front());
 }
 
 }  // namespace assent::coordinator

@@ -1,18 +1,17 @@
 // The way to a collector of OpenTelemetry: one POST at a time, with an end to every wait.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
+#include <optional>
 #include <string>
 
 #include "base/clock.h"
+#include "base/http/poster.h"
 #include "base/mutex.h"
 #include "base/status.h"
 #include "base/tls/files.h"
 #include "coordinator/tracing/key_values.h"
-
-namespace httplib {
-class ClientImpl;
-}
 
 namespace assent::coordinator {
 
@@ -44,10 +43,10 @@ struct ExportRequestOptions {
 
 // What a collector answered.
 struct CollectorAnswer {
-  int status = 0;         // Of HTTP.
-  int retry_after_s = 0;  // 0: it does not say.
-  uint64_t rejected = 0;  // Spans that it did not take although it answers 2xx.
-  std::string message{};  // Its reason, if it gives one.
+  int status = 0;                       // Of HTTP.
+  std::chrono::seconds retry_after{0};  // 0: it does not say. At most an hour.
+  uint64_t rejected = 0;                // Spans that it did not take although it answers 2xx.
+  std::string message{};                // Its reason, if it gives one.
 };
 
 // Not thread-safe, except for GiveUp.
@@ -57,15 +56,18 @@ class Collector {
 
   // UNAVAILABLE: nothing came for so long, with the reason.
   Result<CollectorAnswer> Post(const std::string& body, Duration patience) EXCLUDES(mutex_);
-  // Ends the Post that is under way, once it is connected, and every later one. Any thread.
+  // Ends the current Post and every later one. Any thread.
   void GiveUp() EXCLUDES(mutex_);
   bool given_up() const EXCLUDES(mutex_);
 
  private:
+  // Returns nothing after GiveUp.
+  std::optional<http::PostOutcome> Await(http::Poster& poster) EXCLUDES(mutex_);
+
   const CollectorUrl at_;
   const ExportRequestOptions options_;
   mutable Mutex mutex_;
-  httplib::ClientImpl* asking_ GUARDED_BY(mutex_) = nullptr;
+  http::Poster* posting_ GUARDED_BY(mutex_) = nullptr;
   bool given_up_ GUARDED_BY(mutex_) = false;
 };
 

@@ -16,8 +16,6 @@ namespace {
 using std::chrono::steady_clock;
 
 constexpr std::chrono::milliseconds kRetryMin{500};
-// A wrong Retry-After must not stop tracing until the next restart.
-constexpr std::chrono::hours kRetryAfterMax{1};
 
 // Of the HTTP status codes: "Retryable Response Codes" of the specification.
 bool MayRepeat(int status) {
@@ -165,9 +163,7 @@ std::optional<Duration> SpanExporter::Try(const std::string& body, size_t spans)
   }
   NoteTrouble("the collector returned HTTP " + std::to_string(answer->status) + said +
               RemedyFor(answer->status));
-  if (MayRepeat(answer->status)) {
-    return std::min<Duration>(std::chrono::seconds(answer->retry_after_s), kRetryAfterMax);
-  }
+  if (MayRepeat(answer->status)) return answer->retry_after;
   metrics_.dropped.Add(spans);
   return std::nullopt;
 }

@@ -2,7 +2,6 @@
 if(NOT TARGET assent::client)
   return()
 endif()
-pkg_check_modules(HTTPLIB REQUIRED IMPORTED_TARGET cpp-httplib)
 
 add_library(assent_bench_histogram STATIC measurement/histogram.cc)
 target_include_directories(assent_bench_histogram PUBLIC ${PROJECT_SOURCE_DIR})

@@ -202,9 +202,9 @@ TEST(CollectorRequestTest, RetryAfterMayBeADate) {
   SpanCollector collector;
   Collector client(ParseCollectorUrl(collector.url()).value(), {});
   collector.Answer(503, "{}", "Fri, 01 Jan 2100 00:00:00 GMT");
-  EXPECT_GT(PostNoSpans(client).value().retry_after_s, 3600);
+  EXPECT_EQ(PostNoSpans(client).value().retry_after, 1h);
   collector.Answer(503, "{}", "Sat, 01 Jan 2000 00:00:00 GMT");
-  EXPECT_EQ(PostNoSpans(client).value().retry_after_s, 0);
+  EXPECT_EQ(PostNoSpans(client).value().retry_after, 0s);
 }
 
 TEST(CollectorRequestTest, HeadersAreRereadAndMaskedInErrors) {
@@ -238,6 +238,25 @@ TEST(CollectorRequestTest, ClientCertificateHeadersAndGzip) {
   EXPECT_EQ(collector.header("key"), token);
   EXPECT_EQ(collector.header("Content-Encoding"), "gzip");
   EXPECT_THAT(collector.complaints(), testing::IsEmpty());
+}
+
+TEST(CollectorRequestTest, OpenSslsVariableNamesTheSystemAuthorities) {
+  const auto ours = test_support::PathsOf(test_support::TestCertificates(), "node");
+  const SpanCollector collector(ours);
+  Collector client(ParseCollectorUrl(collector.url()).value(), {});
+  ASSERT_EQ(::setenv("SSL_CERT_FILE", ours.ca_file.c_str(), 1), 0);
+  const auto answer = PostNoSpans(client);
+  ::unsetenv("SSL_CERT_FILE");
+  ASSERT_TRUE(answer.ok()) << answer.status().ToString();
+  EXPECT_EQ(answer->status, 200);
+}
+
+TEST(CollectorRequestTest, ASilentCollectorTimesOut) {
+  const auto silent = net::Listen("test", "127.0.0.1:0");
+  ASSERT_TRUE(silent.ok()) << silent.status().ToString();
+  Collector client(ParseCollectorUrl("http://127.0.0.1:" + std::to_string(silent->port)).value(),
+                   {});
+  EXPECT_THAT(client.Post("{}", 1ms).status().message(), testing::HasSubstr("Timeout"));
 }
 
 TEST_F(SpanExporterTest, StoppingFlushesQueuedSpans) { FlushOnStop(); }
