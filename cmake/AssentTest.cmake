@@ -1,11 +1,12 @@
 # assent_test(NAME <name> LABEL unit|db|chaos|... [default] [unsanitized|memory] SOURCES ... LIBS ... [PROGRAMS ...]
-#             [COST seconds] [ARGS ...] [ONE_THREAD] [OF_FILES] [NOT_DEFAULT])
+#             [COST seconds] [ARGS ...] [SAMPLE Suite.Test...] [ONE_THREAD] [OF_FILES] [NOT_DEFAULT])
 #
 # One GoogleTest program and its ctest entry. PROGRAMS are the targets that it runs; they are built with it. ctest starts
 # the entries with the greatest COST first: give one to a program that takes half a minute or more.
 #
 # The label `default` puts a program into the default tier of tests/run. `unit` implies it, unless NOT_DEFAULT is given.
 # A program with tests named Perf... gets a second entry, <name>.perf with the label `perf`, which runs only those.
+# SAMPLE adds the entry <name>.sample with the label `sample`: the tests that CI runs of a program that is too slow as a whole.
 #
 # A test with ONE_THREAD has nothing to show to ThreadSanitizer, and is left out there. One OF_FILES reads files of the
 # repository and runs nothing of the product, so all sanitizers do without it.
@@ -54,7 +55,7 @@ function(has_perf_tests name libs variable)
 endfunction()
 
 function(assent_test)
-  cmake_parse_arguments(T "ONE_THREAD;OF_FILES;NOT_DEFAULT" "NAME;COST" "LABEL;SOURCES;LIBS;PROGRAMS;ARGS" ${ARGN})
+  cmake_parse_arguments(T "ONE_THREAD;OF_FILES;NOT_DEFAULT" "NAME;COST" "LABEL;SOURCES;LIBS;PROGRAMS;ARGS;SAMPLE" ${ARGN})
   if(T_OF_FILES)
     list(APPEND T_LABEL unsanitized)
   endif()
@@ -85,6 +86,12 @@ function(assent_test)
     set_tests_properties(${T_NAME}.perf PROPERTIES LABELS perf TIMEOUT ${ASSENT_TEST_TIMEOUT} RUN_SERIAL TRUE)
     list(APPEND T_LABEL perf)
   endif()
+  if(T_SAMPLE)
+    list(JOIN T_SAMPLE : filter)
+    add_test(NAME ${T_NAME}.sample COMMAND ${T_NAME} --gtest_filter=${filter})
+    set_tests_properties(${T_NAME}.sample PROPERTIES LABELS sample TIMEOUT ${ASSENT_TEST_TIMEOUT} COST ${T_COST})
+    list(APPEND T_LABEL sample)
+  endif()
   # Those of one label, for builds that run no others.
   foreach(label IN LISTS T_LABEL)
     if(NOT TARGET tests_${label})
@@ -97,12 +104,12 @@ function(assent_test)
   endif()
 endfunction()
 
-# assent_chaos_test(NAME <name> SOURCES ... LIBS ... [PROGRAMS ...] [COST seconds]): the same tests twice, <name>
+# assent_chaos_test(NAME <name> SOURCES ... LIBS ... [PROGRAMS ...] [COST seconds] [SAMPLE ...]): the same tests twice, <name>
 # with the label chaos, and <name>_tls with chaos_tls and mutual TLS at every port: they ask
 # tests/support/cluster/doors_under_test.h.
 function(assent_chaos_test)
-  cmake_parse_arguments(T "" "NAME;COST" "SOURCES;LIBS;PROGRAMS" ${ARGN})
-  assent_test(NAME ${T_NAME} LABEL chaos COST ${T_COST}
+  cmake_parse_arguments(T "" "NAME;COST" "SOURCES;LIBS;PROGRAMS;SAMPLE" ${ARGN})
+  assent_test(NAME ${T_NAME} LABEL chaos COST ${T_COST} SAMPLE ${T_SAMPLE}
     SOURCES ${T_SOURCES} LIBS ${T_LIBS} assent::plain_doors PROGRAMS ${T_PROGRAMS})
   assent_test(NAME ${T_NAME}_tls LABEL chaos_tls COST ${T_COST}
     SOURCES $<TARGET_OBJECTS:${T_NAME}> LIBS ${T_LIBS} assent::tls_doors PROGRAMS ${T_PROGRAMS})

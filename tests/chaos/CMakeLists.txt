@@ -20,7 +20,7 @@ if(ASSENT_GRPC AND ASSENT_FAILPOINTS)
   # its part of the steps, so that it can use both cores.
   walk(chaos_walk_coordinator chaos mariadb Coordinator/*:CoordinatorTls/*)
   walk(chaos_walk_agents chaos mariadb Agents/*:AgentsTls/*)
-  assent_test(NAME chaos_leaderless LABEL chaos SOURCES leaderless_test.cc
+  assent_test(NAME chaos_leaderless LABEL chaos SOURCES leaderless_test.cc SAMPLE Each/LeaderlessTest.AgentsEndIt/AfterPreCommit
     LIBS assent::test_bank PROGRAMS assentd assent_agent)
   # Three-phase commits, all of the walk on both engines.
   foreach(killed coordinator postgres_agent mariadb_agent postgres mariadb)

@@ -13,6 +13,6 @@ if(TARGET assent::txlog_etcd)
   assent_test(NAME etcd_versions_test LABEL unit
     LIBS assent_txlog_contract assent::etcd_simulation assent::txlog_etcd assent::test_support
     SOURCES fake_etcd.cc versions_test.cc)
-  assent_test(NAME etcd_log_test LABEL db COST 60
+  assent_test(NAME etcd_log_test LABEL db COST 60 SAMPLE EtcdLogTest.NoProcessStartsOnAnEtcdThatWasRestored
     LIBS assent_txlog_contract assent::txlog_etcd assent::test_support SOURCES etcd_log_test.cc)
 endif()
