@@ -63,7 +63,7 @@ std::string Complaint(const File& file) {
       "ot)/[A-Za-z0-9_.]");
   static const std::regex elsewhere(
       "\\.\\./sha"
-      "red|sha"
+      "red(?![-\\w])|sha"
       "red/(design|facts)");
   bool binary = file.text.find('\0') != std::string::npos;
   std::istringstream text(binary ? "" : file.text);
