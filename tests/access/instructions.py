@@ -11,8 +11,8 @@ from pathlib import Path
 from typing import Dict
 from unittest import mock
 
-import testbed
-from policies import policy
+from assent_testkit import testbed
+from assent_testkit.policies import policy
 from test_libassent import run_libassent
 
 COMMITS = 250  # As in LoadTest.

@@ -3,9 +3,10 @@ import unittest
 from typing import Any, Dict, List
 
 import assent
-from policies import policy
-from testbed import Testbed, databases, denied, enum_name, hello, insert, stored_in, unique
-from wire import Direct, Refused
+from assent_testkit.policies import policy
+from assent_testkit.testbed import (Testbed, databases, denied, enum_name, hello, insert, stored_in,
+                                    unique)
+from assent_testkit.wire import Direct, Refused
 
 POLICY = policy({"service.reports": {"read": ["bank_*"]},
                  "agent.agent-probe": {"agent_ids": ["probe-*"], "resources": ["spare_*"]}})

@@ -3,10 +3,10 @@ import os
 import pwd
 import unittest
 
-from cluster import wait_until
-from policies import SHOP_URI, certificate, policy
-from testbed import Daemon, Testbed, denied, insert, retry, stored_in, unique
-from wire import Direct, Stream
+from assent_testkit.cluster import wait_until
+from assent_testkit.policies import SHOP_URI, certificate, policy
+from assent_testkit.testbed import Daemon, Testbed, denied, insert, retry, stored_in, unique
+from assent_testkit.wire import Direct, Stream
 
 
 class Identities(unittest.TestCase):

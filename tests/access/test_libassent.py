@@ -3,8 +3,8 @@ import subprocess
 import unittest
 from pathlib import Path
 
-from policies import BIN, ENVIRONMENT, certificate, policy
-from testbed import Testbed, stored_in
+from assent_testkit.policies import BIN, ENVIRONMENT, certificate, policy
+from assent_testkit.testbed import Testbed, stored_in
 
 
 def run_libassent(bed: Testbed, suite: str) -> None:

@@ -4,10 +4,10 @@ import functools
 import unittest
 from typing import Any, Callable, Dict, Iterable, Set, Tuple
 
-from cluster import HANG_TIMEOUT
-from policies import policy, serial
-from testbed import Daemon, Testbed, hello, retry, unique
-from wire import CALLS, MULTIPLEXED, Direct, Grpc, Refused, Stream, message_type
+from assent_testkit.cluster import HANG_TIMEOUT
+from assent_testkit.policies import policy, serial
+from assent_testkit.testbed import Daemon, Testbed, hello, retry, unique
+from assent_testkit.wire import CALLS, MULTIPLEXED, Direct, Grpc, Refused, Stream, message_type
 
 NODE, AGENT, SERVICE, ADMIN = {"node2"}, {"agent-probe"}, {"shop"}, {"root"}
 OPERATOR = {"anna"} | ADMIN

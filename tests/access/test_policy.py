@@ -6,10 +6,10 @@ import unittest
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any, Dict, Set, Tuple
 
-from cluster import wait_until
-from policies import BIN, ENVIRONMENT, Sections, certificate, policy, serial
-from testbed import Daemon, Testbed, denied, hello, insert, retry, stored_in, unique
-from wire import Refused
+from assent_testkit.cluster import wait_until
+from assent_testkit.policies import BIN, ENVIRONMENT, Sections, certificate, policy, serial
+from assent_testkit.testbed import Daemon, Testbed, denied, hello, insert, retry, stored_in, unique
+from assent_testkit.wire import Refused
 
 
 def save(bed: Testbed, text: str) -> str:

@@ -5,10 +5,10 @@ from functools import partial
 from typing import Set
 
 import assent
-from address import HOST
-from cluster import wait_until
-from policies import policy
-from testbed import Testbed, databases, insert, stored_in, unique
+from assent_testkit.cluster import wait_until
+from assent_testkit.policies import policy
+from assent_testkit.relay import HOST
+from assent_testkit.testbed import Testbed, databases, insert, stored_in, unique
 
 READER = {"service.reports": {"read": ["bank_*"]}}
 

@@ -2,8 +2,8 @@
 import unittest
 from typing import Any, Callable, Dict, List
 
-from testbed import Testbed, databases, insert, stored_in, unique
-from wire import Direct, Refused
+from assent_testkit.testbed import Testbed, databases, insert, stored_in, unique
+from assent_testkit.wire import Direct, Refused
 
 Call = Callable[..., Any]
 

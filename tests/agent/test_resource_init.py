@@ -5,9 +5,9 @@ from contextlib import closing
 from typing import Dict
 
 import psycopg2
-from address import HOST
-from cluster import wait_until
-from testbed import Testbed, databases
+from assent_testkit.cluster import wait_until
+from assent_testkit.relay import HOST
+from assent_testkit.testbed import Testbed, databases
 
 
 class ResourceInit(unittest.TestCase):

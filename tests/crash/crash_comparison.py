@@ -8,7 +8,7 @@ from contextlib import closing
 from typing import Dict, Set
 
 import remedies
-from copyable import Database
+from assent_testkit.databases.templates import Database
 from crash_site import MARIADB, Site
 from writers import GLOBAL, HOT_ROWS, Reports, Writer, global_ones
 

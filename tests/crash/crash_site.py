@@ -6,10 +6,10 @@ import os
 import unittest
 from typing import Any, Dict, List
 
-from copyable import Database
-from installation import Installation
-from policies import toml
-from servers import MysqlFamily
+from assent_testkit.databases.server import MysqlFamily
+from assent_testkit.databases.templates import Database
+from assent_testkit.installation import Installation
+from assent_testkit.policies import toml
 
 MARIADB = ("mariadb", "mariadb11")
 _FETCHED = {"mariadb11": "ASSENT_MARIADB11", "mysql": "ASSENT_MYSQL"}

@@ -8,9 +8,9 @@ from typing import Callable, Iterator
 
 import pymysql
 import remedies
+from assent_testkit.testbed import Daemon, insert
+from assent_testkit.wire import ROOT
 from crash_site import Site
-from testbed import Daemon, insert
-from wire import ROOT
 
 TEMPLATES = json.loads((ROOT / "tests/clients/vectors/local_commit.json").read_text())
 ENDED = "the transaction was ended instead of reported"

@@ -3,7 +3,7 @@ finding, the binary logs and the replica's status."""
 import re
 from typing import Any, Dict, List, Optional
 
-from servers import MysqlFamily, Server
+from assent_testkit.databases.server import MysqlFamily, Server
 
 UNIDENTIFIED = "unidentified branch"
 ONLY_ON_REPLICA = "prepared only on replica"

@@ -2,7 +2,7 @@
 import os
 import unittest
 
-from copyable import SERVERS
+from assent_testkit.databases.templates import SERVERS
 from crash_comparison import Comparison
 from crash_site import MARIADB, Site
 

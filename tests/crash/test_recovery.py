@@ -6,9 +6,9 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing
 
 import remedies
+from assent_testkit.testbed import insert, unique
 from crash_site import Site
 from interruptions import ENDED, Interruptions, Local, seeded_bug
-from testbed import insert, unique
 
 HELD_BEFORE_REPORT = 60  # Seconds, as in adapters/mysql/crash/local_recovery.h.
 

@@ -7,9 +7,9 @@ from typing import Any, Dict, List, Optional, Set
 import assent
 import psycopg2
 import pymysql
+from assent_testkit.databases.server import is_open
+from assent_testkit.testbed import insert, unique
 from crash_site import Site
-from testbed import insert, unique
-from traffic import is_open
 
 GLOBAL = ("promoted", "app-held", "agent-held")
 HOT_ROWS = ("hot1", "hot2", "hot3")

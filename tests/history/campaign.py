@@ -5,8 +5,8 @@ import sys
 import time
 from typing import Callable, Dict, List, Set
 
-from installation import LOSSES, Host, Installation
-from machines import Network
+from assent_testkit.installation import LOSSES, Host, Installation
+from assent_testkit.network import Network
 from traffic import Traffic, Worker
 
 

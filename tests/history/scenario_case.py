@@ -5,8 +5,8 @@ from contextlib import contextmanager
 from typing import Any, Iterator, Set
 
 import assent
-from installation import Installation, statements
-from testbed import unique
+from assent_testkit.installation import Installation, statements
+from assent_testkit.testbed import unique
 
 
 class Scenario(unittest.TestCase):

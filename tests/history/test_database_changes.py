@@ -6,12 +6,12 @@ from contextlib import closing, suppress
 from typing import Any, List, Set
 
 import assent
-from cluster import wait_until
-from connect import PATIENCE
-from copyable import PostgresqlDatabase, template
-from installation import LOSSES, statements
+from assent_testkit.clients import PATIENCE
+from assent_testkit.cluster import wait_until
+from assent_testkit.databases.templates import PostgresqlDatabase, template
+from assent_testkit.installation import LOSSES, statements
+from assent_testkit.testbed import insert, unique
 from scenario_case import Scenario
-from testbed import insert, unique
 
 
 class Standbys(Scenario):

@@ -6,12 +6,12 @@ import unittest
 from contextlib import ExitStack, closing
 from typing import Any, Callable, List, Set
 
-from cluster import HANG_TIMEOUT
-from copyable import PostgresqlDatabase, template
-from installation import LOSSES, Installation, statements
-from machines import Machine
+from assent_testkit.cluster import HANG_TIMEOUT
+from assent_testkit.databases.templates import PostgresqlDatabase, template
+from assent_testkit.installation import LOSSES, Installation, statements
+from assent_testkit.network import Machine
+from assent_testkit.testbed import unique
 from scenario_case import Scenario
-from testbed import unique
 
 
 class Procedure(Scenario):

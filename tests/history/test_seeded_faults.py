@@ -8,7 +8,7 @@ from collections import Counter
 from typing import List
 
 import campaign
-from copyable import KINDS
+from assent_testkit.databases.templates import KINDS
 
 SEED = os.environ.get("HISTORY_SEED", "1")
 COUNT = int(os.environ.get("HISTORY_FAULTS", "200"))

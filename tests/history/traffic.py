@@ -7,9 +7,10 @@ from typing import Any, Callable, Dict, Iterator, List, Optional
 import assent
 import psycopg2
 import pymysql
-from cluster import HANG_TIMEOUT
-from installation import Host, Installation, statements
-from testbed import unique
+from assent_testkit.cluster import HANG_TIMEOUT
+from assent_testkit.databases.server import is_open
+from assent_testkit.installation import Host, Installation, statements
+from assent_testkit.testbed import unique
 
 TIMEOUT = 3  # Seconds after which an application gives up on a silent host, and starts again.
 _PATIENCE = assent.Patience(one_try=TIMEOUT, begin=1, work=1, commit=TIMEOUT, rollback=1)
@@ -17,10 +18,6 @@ _PAUSE, _PAUSE_AFTER_FAILURE = 0.03, 0.3  # Seconds. They limit the load.
 _PAUSE_WHILE_SLOWED = 2
 _EXPECTED = (assent.Aborted, assent.OutcomeUnknown, assent.AlreadyCommitted, assent.KeyInUse,
              assent.AtomicityViolated, psycopg2.Error, pymysql.Error)
-
-
-def is_open(connection: Any) -> bool:
-    return bool(connection.open if hasattr(connection, "open") else not connection.closed)
 
 
 class Worker:

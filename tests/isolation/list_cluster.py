@@ -3,12 +3,12 @@ import itertools
 from typing import Any, Callable, List, Mapping, Optional
 
 import assent
-from address import HOST
-from cluster import HANG_TIMEOUT, wait_until
+from assent_testkit.cluster import HANG_TIMEOUT, wait_until
+from assent_testkit.policies import toml
+from assent_testkit.relay import HOST
+from assent_testkit.testbed import Daemon, Testbed
 from history import Anomaly, Append, Attempt, Key, Read, find_anomalies
 from list_stores import DRIVER_ERRORS, PG, THIRD, append_sql, parse_list, read_sql, stores
-from policies import toml
-from testbed import Daemon, Testbed
 
 _ticks = itertools.count(1)  # Also the source of unique elements.
 

@@ -8,11 +8,11 @@ from typing import Any, Dict, List, Tuple
 
 import psycopg2
 import pymysql
-from address import HOST
-from cluster import HANG_TIMEOUT, wait_until
+from assent_testkit.cluster import HANG_TIMEOUT, wait_until
+from assent_testkit.databases.server import _LAUNCHER, Mariadb, Mysql, Server
+from assent_testkit.relay import HOST
+from assent_testkit.testbed import databases
 from history import Append, Key
-from servers import _LAUNCHER, Mariadb, Mysql, Server
-from testbed import databases
 
 PG, MARIADB, THIRD = RESOURCES = ("bank_pg", "bank_my", "bank_third")
 DRIVER_ERRORS = (psycopg2.Error, pymysql.Error)

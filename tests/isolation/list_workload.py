@@ -10,11 +10,11 @@ from functools import partial
 from typing import Any, Callable, Dict, Iterable, Iterator, List, NamedTuple, Sequence, Tuple
 
 import assent
-from cluster import HANG_TIMEOUT, wait_until
+from assent_testkit.cluster import HANG_TIMEOUT, wait_until
+from assent_testkit.testbed import Daemon
 from history import Key
 from list_cluster import ListCluster, Recorded
 from list_stores import DRIVER_ERRORS, LOCK_TIMEOUT, PG, RESOURCES, stores
-from testbed import Daemon
 
 STYLES = ("2pc", "3pc", "own", "snapshot")
 _WEIGHTS = (2, 2, 2, 1)

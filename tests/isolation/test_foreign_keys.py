@@ -4,9 +4,9 @@ import uuid
 from concurrent.futures import ThreadPoolExecutor
 
 import assent
+from assent_testkit.testbed import insert
 from list_cluster import ListCluster
 from list_stores import MARIADB, PG, stores
-from testbed import insert
 
 _CLIENTS, _ATTEMPTS, _ORDERS = 4, 600, 100_000
 _SEQUENTIAL = "bigint GENERATED ALWAYS AS IDENTITY"

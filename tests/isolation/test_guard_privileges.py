@@ -4,11 +4,11 @@ from contextlib import suppress
 from typing import Any
 
 import assent
-from address import HOST
-from cluster import wait_until
+from assent_testkit.cluster import wait_until
+from assent_testkit.relay import HOST
+from assent_testkit.testbed import enum_name, insert, unique
 from list_cluster import ListCluster
 from list_stores import MARIADB, PG, THIRD, stores
-from testbed import enum_name, insert, unique
 
 
 class MissingPrivilege(unittest.TestCase):

@@ -6,7 +6,7 @@ from functools import partial
 from typing import Any, Callable, Optional, Set
 
 import assent
-from cluster import HANG_TIMEOUT, wait_until
+from assent_testkit.cluster import HANG_TIMEOUT, wait_until
 from history import Key
 from list_cluster import ListCluster, Recorded
 from list_stores import LOCK_TIMEOUT, MARIADB, PG, RESOURCES, THIRD, stores

@@ -6,10 +6,10 @@ from contextlib import closing
 from typing import Any, List
 
 import assent
-from cluster import wait_until
+from assent_testkit.cluster import wait_until
+from assent_testkit.policies import policy
+from assent_testkit.testbed import Daemon, Testbed, insert, stored_in, unique
 from list_stores import MARIADB, PG, stores
-from policies import policy
-from testbed import Daemon, Testbed, insert, stored_in, unique
 
 _RELEASED = os.getenv("ASSENT_RELEASED_BIN", "")
 _BOTH = [PG, MARIADB]

@@ -6,12 +6,12 @@ from typing import Any, Dict, List, Set
 from unittest.mock import patch
 
 import assent
-from address import Address
-from cluster import HANG_TIMEOUT, wait_until
+from assent_testkit.cluster import HANG_TIMEOUT, wait_until
+from assent_testkit.databases.server import Postgresql
+from assent_testkit.relay import Address
 from history import Key
 from list_cluster import ListCluster, Recorded
 from list_stores import MARIADB, PG, RESOURCES, THIRD, PostgresqlStore, stores
-from servers import Postgresql
 from test_interleavings import Script
 
 _KEYS = [Key(resource, 0) for resource in RESOURCES]

@@ -10,9 +10,9 @@ from unittest.mock import patch
 import assent
 from assent._transport.io import finish
 from assent._transaction.transaction import TransactionCore
-from cluster import HANG_TIMEOUT, wait_until
+from assent_testkit.cluster import HANG_TIMEOUT, wait_until
+from assent_testkit.testbed import Testbed, insert, stored_in, unique
 from list_stores import MARIADB, PG, stores
-from testbed import Testbed, insert, stored_in, unique
 
 _BOTH = [PG, MARIADB]
 _GRACE_MS = 600_000  # Outlasts every test.

@@ -15,11 +15,11 @@ from pathlib import Path
 from typing import Any, Dict
 
 import psycopg2
-from address import HOST
-from cluster import wait_until
-from policies import policy, toml
+from assent_testkit.cluster import wait_until
+from assent_testkit.policies import policy, toml
+from assent_testkit.relay import HOST
+from assent_testkit.testbed import databases, insert, unique
 from sample_cluster import ENGINES, SampleCluster
-from testbed import databases, insert, unique
 
 GRANTS = {"service.shop": {"write": ["bank_pg", "bank_my"]},
           "agent.agent-my": {"resources": ["bank_my", "pay"]}}

@@ -15,13 +15,14 @@ from pathlib import Path
 from typing import Any, Dict, Optional
 
 import assent
-from address import HOST
-from cluster import wait_until
-from outbox_cluster import service_of
-from outbox_databases import PG, Database, PostgresqlDatabase, journal_sql, start_databases
-from servers import Mysql, Postgresql
+from assent_testkit.cluster import wait_until
+from assent_testkit.databases.server import Mysql, Postgresql
+from assent_testkit.outbox.cluster import service_of
+from assent_testkit.outbox.databases import (PG, Database, PostgresqlDatabase, journal_sql,
+                                             start_databases)
+from assent_testkit.relay import HOST
+from assent_testkit.testbed import unique
 from tables_cluster import MYSQL, TablesCluster
-from testbed import unique
 
 # The other database of global transactions. It is not dumped.
 PARTNER = "bank_partner"

@@ -4,10 +4,10 @@ import subprocess
 from pathlib import Path
 from typing import Any, Dict
 
-from address import HOST
-from policies import ENVIRONMENT
-from testbed import Testbed, databases, enum_name, retry
-from wire import ROOT
+from assent_testkit.policies import ENVIRONMENT
+from assent_testkit.relay import HOST
+from assent_testkit.testbed import Testbed, databases, enum_name, retry
+from assent_testkit.wire import ROOT
 
 ENGINES = ("raft", "etcd")
 

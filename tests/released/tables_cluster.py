@@ -1,9 +1,9 @@
 """The cluster that writes and reads the dumps of Assent's tables."""
 from typing import List, Mapping
 
-from outbox_cluster import OutboxCluster
-from outbox_databases import Database
-from outbox_webhook import Request, Response
+from assent_testkit.outbox.cluster import OutboxCluster
+from assent_testkit.outbox.databases import Database
+from assent_testkit.outbox.webhook import Request, Response
 
 MYSQL = "bank_mysql"
 

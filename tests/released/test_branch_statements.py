@@ -6,10 +6,10 @@ import re
 import unittest
 from typing import Any, Dict
 
+from assent_testkit.testbed import databases
+from assent_testkit.wire import ROOT
 from google.protobuf.json_format import MessageToDict
 from sample_cluster import SampleCluster
-from testbed import databases
-from wire import ROOT
 
 SAMPLES = ROOT / "tests/testdata/released"
 # For each release, the fields that were added after it.

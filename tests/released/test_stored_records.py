@@ -6,11 +6,11 @@ import tempfile
 import unittest
 from pathlib import Path
 
-from cluster import wait_until
-from policies import BIN, ENVIRONMENT
+from assent_testkit.cluster import wait_until
+from assent_testkit.policies import BIN, ENVIRONMENT
+from assent_testkit.testbed import databases, denied, enum_name, insert, stored_in, unique
+from assent_testkit.wire import ROOT, Refused, Stream
 from sample_cluster import SampleCluster
-from testbed import databases, denied, enum_name, insert, stored_in, unique
-from wire import ROOT, Refused, Stream
 
 KEYS_PER_MESSAGE = 100
 

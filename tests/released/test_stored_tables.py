@@ -8,12 +8,12 @@ import unittest
 from contextlib import ExitStack
 from typing import Any, Dict, List
 
-from cluster import wait_until
-from outbox_cluster import service_of
-from outbox_databases import Database, StepRefused, start_databases
-from servers import Mysql
+from assent_testkit.cluster import wait_until
+from assent_testkit.databases.server import Mysql
+from assent_testkit.outbox.cluster import service_of
+from assent_testkit.outbox.databases import Database, StepRefused, start_databases
+from assent_testkit.wire import ROOT
 from tables_cluster import MYSQL, TablesCluster
-from wire import ROOT
 
 ARCHIVE = ROOT / "tests/testdata/released/83dad9e/tables.tar.xz"
 TIMES = {"outbox": "created_ms", "inbox": "updated_ms", "blocks": "until_ms", "keys": "used_ms"}

@@ -5,10 +5,10 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any, Tuple
 
-from cluster import wait_until
-from policies import BIN
+from assent_testkit.cluster import wait_until
+from assent_testkit.policies import BIN
+from assent_testkit.testbed import databases, insert, stored_in, unique
 from sample_cluster import SampleCluster
-from testbed import databases, insert, stored_in, unique
 
 
 class OlderLeader(unittest.TestCase):

@@ -11,7 +11,7 @@ from contextlib import ExitStack
 from pathlib import Path
 from threading import Thread
 
-from cluster import HANG_TIMEOUT, Cluster, shared, wait_until
+from assent_testkit.cluster import HANG_TIMEOUT, Cluster, shared, wait_until
 from shop_books import Books, fill, settled
 from shop_customers import Customers
 from shop_outage import check_outage, stop_assent

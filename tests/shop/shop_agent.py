@@ -6,7 +6,7 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Iterator
 
-from cluster import Cluster, wait_until
+from assent_testkit.cluster import Cluster, wait_until
 
 RESOURCE = "bank_pg"
 

@@ -4,7 +4,7 @@ from contextlib import closing
 from itertools import dropwhile
 from typing import Any, Iterator
 
-from cluster import Cluster
+from assent_testkit.cluster import Cluster
 from shop_plan import Answer, Order, Plan
 
 

@@ -8,7 +8,7 @@ from contextlib import closing
 from typing import Optional
 from urllib.parse import urlencode
 
-from cluster import Cluster, wait_until
+from assent_testkit.cluster import Cluster, wait_until
 from shop_agent import running_agents
 from shop_plan import Answer, Order, Plan
 from shop_service import Service

@@ -8,7 +8,7 @@ from http.client import HTTPException
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from typing import Any
 
-from cluster import HANG_TIMEOUT, Cluster
+from assent_testkit.cluster import HANG_TIMEOUT, Cluster
 from shop_agent import OrdersAgent
 from shop_books import is_visible
 from shop_plan import KILLS, Order, Plan

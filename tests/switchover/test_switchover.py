@@ -11,12 +11,12 @@ from unittest.mock import patch
 
 import assent
 import pymysql
-from address import HOST, Address
 from application import VARIANTS, Application, insert
 from assent.v1 import common_pb2
-from cluster import HANG_TIMEOUT, wait_until
-from deployments import Deployment
-from servers import Mariadb, Mysql, Postgresql, Server
+from assent_testkit.cluster import HANG_TIMEOUT, wait_until
+from assent_testkit.databases.server import Mariadb, Mysql, Postgresql, Server
+from assent_testkit.deployment import Deployment
+from assent_testkit.relay import HOST, Address
 
 # The length of each stage of the outage. Together they outlast the retries of a single call.
 _STAGE_SECONDS = 2.5

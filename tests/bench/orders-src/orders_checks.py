@@ -9,11 +9,11 @@ from contextlib import closing, suppress
 from typing import Any, Optional
 
 import assent
-from address import HOST
-from cluster import HANG_TIMEOUT
+from assent_testkit.cluster import HANG_TIMEOUT
+from assent_testkit.relay import HOST
+from assent_testkit.wire import Refused
 from orders_cluster import OrdersCluster, metric_total
 from orders_databases import AGENT_USER, Databases
-from wire import Refused
 
 
 def _expect(what: str, found: Any, expected: Any) -> None:

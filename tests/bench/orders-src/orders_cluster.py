@@ -2,10 +2,10 @@
 import re
 from typing import Dict
 
-from address import HOST
+from assent_testkit.policies import LEAST_PRIVILEGE, Sections, policy, toml
+from assent_testkit.relay import HOST
+from assent_testkit.testbed import Daemon, Testbed
 from orders_databases import AGENT_USER, Databases
-from policies import LEAST_PRIVILEGE, Sections, policy, toml
-from testbed import Daemon, Testbed
 
 _SEGMENT_BYTES = 16 << 20  # The product's default, which Testbed lowers.
 _ELECTION_TIMEOUT_MS = 3000  # A saturated machine must not cause an election.

@@ -4,9 +4,9 @@ from contextlib import ExitStack, closing
 from typing import Any, Dict, List
 
 import psycopg2
-from address import HOST
-from cluster import HANG_TIMEOUT, wait_until
-from servers import Mariadb, Postgresql, Server
+from assent_testkit.cluster import HANG_TIMEOUT, wait_until
+from assent_testkit.databases.server import Mariadb, Postgresql, Server
+from assent_testkit.relay import HOST
 
 AGENT_USER = "assent"
 _CONNECTIONS_MAX = 500

@@ -8,10 +8,10 @@ from contextlib import ExitStack, suppress
 from pathlib import Path
 from typing import Dict, List
 
-from cluster import wait_until
+from assent_testkit.cluster import wait_until
+from assent_testkit.wire import Http, Refused
 from orders_cluster import OrdersCluster
 from orders_databases import Databases
-from wire import Http, Refused
 
 SYSTEMS = ("xa", "assent")
 # A called service may return a connection to its pool after the caller's next request has arrived.

@@ -12,14 +12,14 @@ from contextlib import ExitStack, closing, contextmanager
 from pathlib import Path
 from typing import Any, Callable, Dict, Iterator, List, Sequence, Tuple
 
-from address import HOST
+from assent_testkit.cluster import wait_until
+from assent_testkit.databases.server import Mariadb
+from assent_testkit.outbox.cluster import OutboxCluster
+from assent_testkit.outbox.databases import BOTH, MY, PG, Database, journal_sql, start_databases
+from assent_testkit.outbox.webhook import Request, Response, Webhook
+from assent_testkit.relay import HOST
+from assent_testkit.testbed import unique
 from brokers import PASSWORD, USER, Kafka, RabbitMq
-from cluster import wait_until
-from outbox_cluster import OutboxCluster
-from outbox_databases import BOTH, MY, PG, Database, journal_sql, start_databases
-from outbox_webhook import Request, Response, Webhook
-from servers import Mariadb
-from testbed import unique
 
 _LOOP = str(Path(os.environ["ASSENT_BIN"]) / "assent-outbox-loop")
 _KEYS, _PAYLOAD_BYTES = 1000, 200

@@ -6,9 +6,10 @@ import string
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
-from cluster import wait_until
-from deployments import Deployment, deployment
-from driver_process import CLIENTS, Driver, Reply
+from assent_testkit.cluster import wait_until
+from assent_testkit.deployment import Deployment, deployment
+from assent_testkit.driver import Driver, Reply
+from driven_clients import CLIENTS
 from faulty_agents import Fault, FaultyAgents
 from scenario import BOTH, MY, PG, Scenario, insert
 

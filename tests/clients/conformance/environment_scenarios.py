@@ -2,8 +2,8 @@
 import functools
 from typing import Dict
 
-from deployments import Deployment, TlsDeployment, deployment
-from driver_process import Driver
+from assent_testkit.deployment import Deployment, TlsDeployment, deployment
+from assent_testkit.driver import Driver
 from faulty_agents import FaultyAgents
 from scenario import MY, PG, Scenario, connect_options
 

@@ -3,11 +3,11 @@ from contextlib import closing
 from typing import Any, Dict, Optional, Sequence, Tuple
 from urllib.parse import urlsplit
 
-from cluster import shared, wait_until
-from deployments import LONG_MS, Deployment, deployment
-from driver_process import Driver
+from assent_testkit.cluster import shared, wait_until
+from assent_testkit.deployment import LONG_MS, Deployment, deployment
+from assent_testkit.driver import Driver
+from assent_testkit.wiretap import Wiretap, cut
 from scenario import BOTH, MY, PG, Scenario, insert, observer, run
-from wiretap import Wiretap, cut
 
 _SESSION_ID = {PG: "SELECT pg_backend_pid()", MY: "SELECT CONNECTION_ID()"}
 

@@ -10,12 +10,12 @@ from contextlib import ExitStack, closing, contextmanager
 from typing import Any, Iterator, List, Sequence
 
 import pymysql
-from address import HOST
-from cluster import HANG_TIMEOUT, wait_until
-from deployments import LONG_MS
-from driver_process import Client, Driver, Reply
+from assent_testkit.cluster import HANG_TIMEOUT, wait_until
+from assent_testkit.databases.server import Mariadb
+from assent_testkit.deployment import LONG_MS
+from assent_testkit.driver import Client, Driver, Reply
+from assent_testkit.relay import HOST
 from scenario import MY, POOLER, Scenario, run
-from servers import Mariadb
 
 # The second one has no grant on assent_names.
 _USERS = ("ordinary", "restricted")

@@ -2,7 +2,7 @@
 import signal
 from typing import Sequence
 
-import cluster
+from assent_testkit import cluster
 from scenario import BOTH, MY, PG, Scenario, insert, observer, run, wait_for_blocked
 
 

@@ -4,9 +4,9 @@ import uuid
 from functools import partial
 from typing import Any, Callable, List, Optional
 
-from cluster import wait_until
-from deployments import LONG_MS
-from driver_process import Driver
+from assent_testkit.cluster import wait_until
+from assent_testkit.deployment import LONG_MS
+from assent_testkit.driver import Driver
 from replicated_servers import ReplicatedDeployment, frozen, replicated
 from scenario import BOTH, MY, PG, POOLER, Scenario
 

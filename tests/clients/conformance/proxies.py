@@ -14,7 +14,7 @@ from pathlib import Path
 from typing import Callable, Iterator
 from urllib.parse import urlsplit
 
-import cluster
+from assent_testkit import cluster
 
 _FETCH_PGBOUNCER = Path(__file__).resolve().parents[2] / "support/fetch-pgbouncer"
 

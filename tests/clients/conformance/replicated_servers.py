@@ -6,10 +6,10 @@ import signal
 from contextlib import ExitStack, contextmanager
 from typing import Any, Dict, Iterator, Tuple
 
-from address import HOST
-from cluster import wait_until
-from deployments import Deployment
-from servers import Mariadb, Mysql, Postgresql, Server
+from assent_testkit.cluster import wait_until
+from assent_testkit.databases.server import Mariadb, Mysql, Postgresql, Server
+from assent_testkit.deployment import Deployment
+from assent_testkit.relay import HOST
 
 _cleanup = ExitStack()
 atexit.register(_cleanup.close)

@@ -4,9 +4,9 @@ import os
 import signal
 from typing import Set
 
-from cluster import wait_until
-from deployments import Deployment, deployment
-from driver_process import Driver
+from assent_testkit.cluster import wait_until
+from assent_testkit.deployment import Deployment, deployment
+from assent_testkit.driver import Driver
 from scenario import BOTH, ROWS, Scenario, insert
 
 _REPLICATED = {"nodes": 3, "election_timeout_ms": 1500}

@@ -1,7 +1,7 @@
 """The clients with which CI runs each scenario."""
 from typing import Dict, List, Type
 
-from driver_process import Client
+from assent_testkit.driver import Client
 from scenario import Scenario
 
 # They start a driver or a pooler in each case, and check no safety claim.

@@ -8,10 +8,11 @@ from pathlib import Path
 from string import ascii_lowercase, digits
 from typing import Any, Dict, List, Optional, Sequence, Tuple
 
-import cluster
-from deployments import LONG_MS, Deployment, deployment, retire_special_deployments
+from assent_testkit import cluster
+from assent_testkit.deployment import LONG_MS, Deployment, deployment, retire_special_deployments
+from assent_testkit.driver import Client, Driver, Reply
 from differences import DIFFERENCES
-from driver_process import CLIENTS, Client, Driver, Reply
+from driven_clients import CLIENTS
 from proxies import shared_pgbouncer
 
 PG, MY = BOTH = ("bank_pg", "bank_my")

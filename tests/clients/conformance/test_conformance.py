@@ -7,7 +7,8 @@ import unittest
 from pathlib import Path
 from typing import Iterator, Sequence
 
-from driver_process import CLIENTS, Client
+from assent_testkit.driver import Client
+from driven_clients import CLIENTS
 from sample import sample
 from scenario import Scenario
 

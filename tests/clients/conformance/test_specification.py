@@ -4,8 +4,8 @@ import unittest
 from pathlib import Path
 from typing import Dict, List, Set, Tuple
 
+from driven_clients import ALL_CLIENTS
 from differences import DIFFERENCES, SPECIFICATION, table
-from driver_process import ALL_CLIENTS
 from sample import ONE_CLIENT
 from test_conformance import CLASSES, scenarios
 

@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import Callable, Dict, Iterator, List
 from urllib.parse import urlsplit
 
-from cluster import Cluster
+from assent_testkit.cluster import Cluster
 
 HERE = Path(__file__).resolve().parent
 ROOT = HERE.parents[2]

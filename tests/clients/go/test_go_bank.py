@@ -1,8 +1,8 @@
 """Money moves while leaders are killed: with the module, and with generated stubs alone."""
 from typing import Set
 
-from books import BooksTest
-from cluster import wait_until
+from assent_testkit.books import BooksTest
+from assent_testkit.cluster import wait_until
 from go_programs import database_environment, running_tests
 
 

@@ -8,7 +8,7 @@ import unittest
 from pathlib import Path
 from typing import Tuple
 
-from cluster import HANG_TIMEOUT, shared
+from assent_testkit.cluster import HANG_TIMEOUT, shared
 from go_programs import HERE, ROOT, TOOLCHAIN, database_environment, with_go
 
 

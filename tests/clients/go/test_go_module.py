@@ -4,9 +4,9 @@ number of programs of the differential test."""
 import os
 import unittest
 
-from cluster import shared
+from assent_testkit.cluster import shared
+from assent_testkit.solo import solo
 from go_programs import ROOT, database_environment, run_tests, run_unit_tests
-from solo import solo
 
 
 class Module(unittest.TestCase):

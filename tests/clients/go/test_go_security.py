@@ -1,9 +1,9 @@
 """The Go tests under mutual TLS and an access policy."""
 import unittest
 
+from assent_testkit.policies import certificate, policy
+from assent_testkit.testbed import Testbed, databases, stored_in
 from go_programs import run_tests
-from policies import certificate, policy
-from testbed import Testbed, databases, stored_in
 
 
 class Security(unittest.TestCase):

@@ -5,7 +5,7 @@ from pathlib import Path
 from typing import Tuple
 from urllib.parse import urlsplit
 
-from cluster import Cluster
+from assent_testkit.cluster import Cluster
 
 ROOT = Path(__file__).parents[3]
 MAVEN = ROOT / "tests/clients/java/maven"

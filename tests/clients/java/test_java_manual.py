@@ -6,8 +6,8 @@ import unittest
 from pathlib import Path
 from typing import List
 
-from cluster import shared
-from connect import await_snapshots
+from assent_testkit.clients import await_snapshots
+from assent_testkit.cluster import shared
 from java_programs import GUIDE, JAVA, class_path, example, jdbc_urls
 
 

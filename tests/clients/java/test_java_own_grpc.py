@@ -5,11 +5,11 @@ import tempfile
 import unittest
 from pathlib import Path
 
-from cluster import HANG_TIMEOUT
+from assent_testkit.cluster import HANG_TIMEOUT
+from assent_testkit.policies import tls_options
+from assent_testkit.testbed import Testbed, stored_in
 from java_programs import JAR, JAVA, MAVEN
-from policies import tls_options
 from test_java_system import addresses
-from testbed import Testbed, stored_in
 
 
 class OwnGrpc(unittest.TestCase):

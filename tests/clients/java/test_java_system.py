@@ -9,11 +9,11 @@ import unittest
 from pathlib import Path
 from typing import Dict, Optional
 
-from cluster import shared
-from deployments import deployment
+from assent_testkit.cluster import shared
+from assent_testkit.deployment import deployment
+from assent_testkit.policies import certificate, policy, tls_options
+from assent_testkit.testbed import Testbed, stored_in
 from direct_tls_server import DirectTlsServer
-from policies import certificate, policy, tls_options
-from testbed import Testbed, stored_in
 
 JUNIT = Path(__file__).with_name("junit")
 

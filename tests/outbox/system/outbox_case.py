@@ -4,11 +4,11 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing, contextmanager
 from typing import Any, Callable, Iterator, List, Optional
 
-from cluster import HANG_TIMEOUT, wait_until
-from outbox_cluster import OutboxCluster
-from outbox_databases import BOTH, MY, PG, journal_sql, shared_databases
-from outbox_receivers import Arrival, note
-from testbed import unique
+from assent_testkit.cluster import HANG_TIMEOUT, wait_until
+from assent_testkit.outbox.cluster import OutboxCluster
+from assent_testkit.outbox.databases import BOTH, MY, PG, journal_sql, shared_databases
+from assent_testkit.outbox.receivers import Arrival, note
+from assent_testkit.testbed import unique
 
 
 def other(resource: str) -> str:

@@ -1,15 +1,18 @@
 """Scenarios of the conformance suite on databases that have an outbox, so that every prepare has a
-seal. PYTHONPATH selects the suite and the clients: the current ones, or those of a release."""
+seal. with_scenarios_of selects the suite and the clients: the current ones, or a release's."""
+import importlib
 import os
 import re
 import subprocess
+import sys
 import unittest
 from contextlib import closing
 from typing import Any, List
 
-import cluster
 import test_conformance
 
+# A release's scenarios use its own fixtures.
+cluster = sys.modules.get("cluster") or importlib.import_module("assent_testkit.cluster")
 _SAMPLE = re.compile(r"\.(Joins|Outcomes|Promotion)\.")
 
 

@@ -4,10 +4,10 @@ import time
 from functools import partial
 from typing import Callable, List, NamedTuple, Sequence
 
-from outbox_cluster import OutboxCluster
-from outbox_databases import Database
+from assent_testkit.outbox.cluster import OutboxCluster
+from assent_testkit.outbox.databases import Database
+from assent_testkit.testbed import Daemon
 from outbox_subscriptions import Subscription
-from testbed import Daemon
 
 
 class Fault(NamedTuple):

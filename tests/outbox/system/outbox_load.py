@@ -9,10 +9,10 @@ from contextlib import suppress
 from typing import Any, Dict, List, Sequence
 
 import assent
-from outbox_cluster import OutboxCluster, service_of
-from outbox_databases import DRIVER_ERRORS, journal_sql
+from assent_testkit.outbox.cluster import OutboxCluster, service_of
+from assent_testkit.outbox.databases import DRIVER_ERRORS, journal_sql
+from assent_testkit.outbox.receivers import note
 from outbox_plans import Plan, draw_plan
-from outbox_receivers import note
 
 LOCK_SECONDS = 3
 _TRANSACTION_SECONDS = 20

@@ -1,10 +1,10 @@
 """An agent's configuration reaches real brokers that require mutual TLS and a password."""
+from assent_testkit.outbox.cluster import OutboxCluster
+from assent_testkit.outbox.databases import PG, shared_databases
+from assent_testkit.outbox.receivers import note
+from assent_testkit.policies import tls_options
 from brokers import PASSWORD, USER, Kafka, RabbitMq, Tls
 from outbox_case import OutboxCase
-from outbox_cluster import OutboxCluster
-from outbox_databases import PG, shared_databases
-from outbox_receivers import note
-from policies import tls_options
 
 
 class SecureBrokers(OutboxCase):

@@ -4,9 +4,9 @@ import threading
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any, Callable, Dict, List
 
+from assent_testkit.outbox.cluster import OutboxCluster
+from assent_testkit.outbox.receivers import Arrival, Consumer
 from brokers import PASSWORD, USER, Broker, Kafka, RabbitMq, Record
-from outbox_cluster import OutboxCluster
-from outbox_receivers import Arrival, Consumer
 
 _TOPIC = "events"
 

@@ -3,8 +3,8 @@ violations that it finds."""
 from collections import Counter, defaultdict
 from typing import Dict, Iterable, Iterator, Mapping, Sequence, Set, Tuple
 
+from assent_testkit.outbox.receivers import Arrival
 from outbox_plans import Message, Plan
-from outbox_receivers import Arrival
 
 Plans = Mapping[str, Plan]
 # For each resource, the entries of its journal and their places.

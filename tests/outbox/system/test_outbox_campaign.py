@@ -15,15 +15,15 @@ from collections import Counter
 from contextlib import ExitStack
 from typing import Dict, List
 
-from cluster import HANG_TIMEOUT, wait_until
-from outbox_cluster import OutboxCluster, service_of
-from outbox_databases import Database, start_databases
+from assent_testkit.cluster import HANG_TIMEOUT, wait_until
+from assent_testkit.databases.server import Mysql
+from assent_testkit.outbox.cluster import OutboxCluster, service_of
+from assent_testkit.outbox.databases import Database, start_databases
+from assent_testkit.outbox.receivers import Arrival
 from outbox_faults import Fault, draw_faults
 from outbox_load import LOCK_SECONDS, Load
-from outbox_receivers import Arrival
 from outbox_subscriptions import subscribe
 from outbox_verdict import check_effects, check_messages, check_outcomes, check_tries, has_committed
-from servers import Mysql
 
 MESSAGES = int(os.getenv("OUTBOX_MESSAGES", "2000"))
 SEED = int(os.getenv("OUTBOX_SEED", "1"))

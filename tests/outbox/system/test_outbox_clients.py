@@ -5,12 +5,12 @@ import sys
 from functools import partial
 from typing import Any, Dict, List
 
-from address import HOST
-from driver_process import Client, Driver
+from assent_testkit.driver import Client, Driver
+from assent_testkit.outbox.cluster import LONG_MS
+from assent_testkit.outbox.databases import BOTH, MY, PG, journal_sql
+from assent_testkit.relay import HOST
+from assent_testkit.wire import ROOT
 from outbox_case import SharedClusterCase, other
-from outbox_cluster import LONG_MS
-from outbox_databases import BOTH, MY, PG, journal_sql
-from wire import ROOT
 
 _SOURCES = os.getenv("ASSENT_RELEASED_SOURCES") or str(ROOT)
 _ONE_AGENT = _SOURCES.endswith("/released/b9a1a7c")  # Its drivers take no list of addresses.
@@ -21,8 +21,7 @@ class Clients(SharedClusterCase):
     def start_driver(self, command: List[str]) -> Driver:
         if not command[0]:
             self.skipTest("the driver of this client has not been built")
-        path = f"{_SOURCES}/clients/python:{_SOURCES}/tests/clients/python/system"
-        driver = Driver(Client(self.id(), command), {"PYTHONPATH": path})
+        driver = Driver(Client(self.id(), command), {"PYTHONPATH": f"{_SOURCES}/clients/python"})
         self.addCleanup(driver.kill)
         agents: Dict[str, Any] = {
             resource: agent.options["listen"] if _ONE_AGENT else [agent.options["listen"]]

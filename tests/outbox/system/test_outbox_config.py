@@ -6,9 +6,9 @@ import unittest
 from pathlib import Path
 from typing import Any, Dict
 
-from address import HOST, reserve_port
-from cluster import HANG_TIMEOUT
-from policies import BIN, ENVIRONMENT, toml
+from assent_testkit.cluster import HANG_TIMEOUT
+from assent_testkit.policies import BIN, ENVIRONMENT, toml
+from assent_testkit.relay import HOST, reserve_port
 
 _SECRET = "whsec_" + "A" * 44
 

@@ -2,12 +2,12 @@
 from contextlib import closing
 from functools import partial
 
+from assent_testkit.outbox.cluster import OutboxCluster
+from assent_testkit.outbox.databases import BOTH, shared_databases
+from assent_testkit.testbed import unique
 from outbox_case import OutboxCase
-from outbox_cluster import OutboxCluster
-from outbox_databases import BOTH, shared_databases
 from outbox_load import Worker
 from outbox_plans import Message, Plan
-from testbed import unique
 
 
 class Workers(OutboxCase):

@@ -4,10 +4,10 @@ import json
 import signal
 from typing import Any, Dict, Optional
 
-from cluster import wait_until
+from assent_testkit.cluster import wait_until
+from assent_testkit.outbox.databases import BOTH, DRIVER_ERRORS
+from assent_testkit.testbed import unique
 from outbox_case import SharedClusterCase
-from outbox_databases import BOTH, DRIVER_ERRORS
-from testbed import unique
 
 
 class Operator(SharedClusterCase):

@@ -3,13 +3,13 @@ from typing import Set
 
 import assent
 from assent._transport.routes import group_of
-from cluster import wait_until
+from assent_testkit.cluster import wait_until
+from assent_testkit.outbox.cluster import OutboxCluster, service_of
+from assent_testkit.outbox.databases import BOTH, MY, PG, journal_sql, shared_databases
+from assent_testkit.outbox.receivers import note
+from assent_testkit.policies import policy
+from assent_testkit.testbed import unique
 from outbox_case import OutboxCase
-from outbox_cluster import OutboxCluster, service_of
-from outbox_databases import BOTH, MY, PG, journal_sql, shared_databases
-from outbox_receivers import note
-from policies import policy
-from testbed import unique
 
 _POLICY = policy({
     "agent.agent-pg0": {"resources": [PG, service_of(PG)]},

@@ -1,11 +1,11 @@
 """What assent_publish accepts, and what then arrives."""
 import assent
-from cluster import wait_until
+from assent_testkit.cluster import wait_until
+from assent_testkit.outbox.cluster import OutboxCluster, service_of
+from assent_testkit.outbox.databases import BOTH, DRIVER_ERRORS, PG, journal_sql
+from assent_testkit.outbox.receivers import note
+from assent_testkit.testbed import unique
 from outbox_case import SharedClusterCase
-from outbox_cluster import OutboxCluster, service_of
-from outbox_databases import BOTH, DRIVER_ERRORS, PG, journal_sql
-from outbox_receivers import note
-from testbed import unique
 
 _SMALL = 200
 

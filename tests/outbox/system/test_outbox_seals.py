@@ -3,11 +3,11 @@ from functools import partial
 from typing import Any, Callable, Dict, List, Tuple
 
 import assent
-from cluster import wait_until
+from assent_testkit.cluster import wait_until
+from assent_testkit.outbox.cluster import OutboxCluster
+from assent_testkit.outbox.databases import BOTH, MY, PG, journal_sql, shared_databases
+from assent_testkit.testbed import unique
 from outbox_case import OutboxCase, SharedClusterCase, other
-from outbox_cluster import OutboxCluster
-from outbox_databases import BOTH, MY, PG, journal_sql, shared_databases
-from testbed import unique
 
 
 class Transactions(OutboxCase):

@@ -1,9 +1,9 @@
 """A second agent's relay takes over from one that dies."""
-from cluster import wait_until
+from assent_testkit.cluster import wait_until
+from assent_testkit.outbox.cluster import OutboxCluster
+from assent_testkit.outbox.databases import BOTH, shared_databases
+from assent_testkit.testbed import unique
 from outbox_case import OutboxCase
-from outbox_cluster import OutboxCluster
-from outbox_databases import BOTH, shared_databases
-from testbed import unique
 
 
 class Takeover(OutboxCase):

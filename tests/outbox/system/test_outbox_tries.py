@@ -4,12 +4,12 @@ from functools import partial
 from typing import Any, Dict, List, Set, Tuple
 
 import assent
-from cluster import HANG_TIMEOUT, wait_until
+from assent_testkit.cluster import HANG_TIMEOUT, wait_until
+from assent_testkit.outbox.cluster import OutboxCluster, service_of
+from assent_testkit.outbox.databases import BOTH, journal_sql
+from assent_testkit.outbox.receivers import note
+from assent_testkit.testbed import unique
 from outbox_case import SharedClusterCase, other
-from outbox_cluster import OutboxCluster, service_of
-from outbox_databases import BOTH, journal_sql
-from outbox_receivers import note
-from testbed import unique
 
 TRY = "TRY reserve(%s)"
 # The calls that the service has received, and those that it has applied.

@@ -2,8 +2,8 @@
 import unittest
 from dataclasses import replace
 
+from assent_testkit.outbox.receivers import Arrival
 from outbox_plans import Message, Plan, Try
-from outbox_receivers import Arrival
 from outbox_verdict import check_effects, check_messages, check_outcomes, check_tries
 
 

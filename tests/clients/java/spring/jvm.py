@@ -3,7 +3,7 @@ import os
 from pathlib import Path
 from typing import Dict, List
 
-from cluster import Cluster
+from assent_testkit.cluster import Cluster
 from java_programs import JAVA, jdbc_urls
 
 ASSENT = "bank.beans.AssentBeans"

@@ -6,7 +6,7 @@ from contextlib import ExitStack
 from pathlib import Path
 from xml.etree import ElementTree
 
-from cluster import shared, wait_until
+from assent_testkit.cluster import shared, wait_until
 from java_programs import JAVA, MAVEN, example, imports
 from jvm import environment
 from line_process import LineProcess

@@ -6,7 +6,7 @@ from contextlib import closing
 from dataclasses import dataclass, field
 from typing import Dict, Optional
 
-from cluster import HANG_TIMEOUT, shared, wait_until
+from assent_testkit.cluster import HANG_TIMEOUT, shared, wait_until
 from jvm import BITRONIX, environment, java
 from stacks import StackTest
 

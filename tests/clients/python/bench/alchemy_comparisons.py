@@ -6,9 +6,9 @@ from typing import Any, Callable, Iterator
 
 import assent.sqlalchemy
 import sqlalchemy as sa
-from cluster import shared
+from assent_testkit.clients import async_client, blocking_client
+from assent_testkit.cluster import shared
 from comparison import BARE_XID, WORKLOADS, Comparison, Variant, repeated
-from connect import async_client, blocking_client
 from sqlalchemy import orm
 from sqlalchemy.ext.asyncio import async_sessionmaker, create_async_engine
 

@@ -9,7 +9,7 @@ from typing import Dict, List
 
 import alchemy_comparisons
 import django_comparisons
-from cluster import shared
+from assent_testkit.cluster import shared
 from comparison import Comparison, Variant
 from entries import execute
 

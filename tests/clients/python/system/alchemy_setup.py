@@ -7,7 +7,7 @@ from typing import Any, Awaitable, Callable, Dict, List, Optional, Tuple
 import assent
 import assent.sqlalchemy
 import sqlalchemy as sa
-from connect import PATIENCE, async_client
+from assent_testkit.clients import PATIENCE, async_client
 from entries import EntriesTest, execute, require, wait_for_checkins
 from outage import stopped_server
 from sqlalchemy.orm import declarative_base, sessionmaker

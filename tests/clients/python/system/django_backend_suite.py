@@ -12,8 +12,9 @@ from unittest import mock
 
 import assent
 import django_setup
-from cluster import HANG_TIMEOUT, wait_until
-from connect import PATIENCE
+from assent_testkit.clients import PATIENCE
+from assent_testkit.cluster import HANG_TIMEOUT, wait_until
+from assent_testkit.wiretap import Wiretap, cut
 from django.core.exceptions import ImproperlyConfigured
 from django.core.handlers.asgi import ASGIHandler
 from django.core.handlers.wsgi import WSGIHandler
@@ -26,7 +27,6 @@ from django.urls import path
 from entries import SESSION_ID, EntriesTest, execute, insert, require, sample
 from outage import stopped_server
 from skew import READ, RESOURCES, SERIALIZABLE, Claim, count_claims
-from wiretap import Wiretap, cut
 
 if TYPE_CHECKING:
     import assent.django

@@ -3,8 +3,8 @@ from typing import Any, Dict
 from urllib.parse import urlparse
 
 import django.conf
-from cluster import shared
-from connect import PATIENCE
+from assent_testkit.clients import PATIENCE
+from assent_testkit.cluster import shared
 from django.db import models
 
 

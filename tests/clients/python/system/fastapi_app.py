@@ -5,7 +5,7 @@ from typing import Any, AsyncIterator, Iterator
 import assent.asgi
 import assent.sqlalchemy
 import sqlalchemy as sa
-from connect import PATIENCE
+from assent_testkit.clients import PATIENCE
 from fastapi import Depends, FastAPI
 from fastapi.responses import PlainTextResponse
 from sqlalchemy.ext.asyncio import AsyncSession, create_async_engine

@@ -16,11 +16,11 @@ import pymysql
 import pytest
 import sqlalchemy as sa
 from assent._drivers import local
-from cluster import HANG_TIMEOUT, wait_until
+from assent_testkit.cluster import HANG_TIMEOUT, wait_until
+from assent_testkit.wiretap import Wiretap
 from django.db import connection as django_connection
 from entries import execute, insert, require
 from outage import stopped_server
-from wiretap import Wiretap
 
 Transact = Callable[[str], Any]  # Runs the statement in a local transaction.
 PORT = urlparse(os.environ["MARIADB_URL"]).port or 0

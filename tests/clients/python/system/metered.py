@@ -9,11 +9,11 @@ import assent
 from assent._transport.agents import Agents
 from assent._transport.coordinators import Coordinators
 from assent.v1 import transaction_service_pb2 as api
-from cluster import wait_until
-from connect import PATIENCE
+from assent_testkit.clients import PATIENCE
+from assent_testkit.cluster import wait_until
+from assent_testkit.solo import solo
+from assent_testkit.wiretap import Wiretap
 from entries import EntriesTest, execute
-from solo import solo
-from wiretap import Wiretap
 
 WRITE = "INSERT INTO tally VALUES (1)"
 VIOLATION = "INSERT INTO deferred VALUES (1), (1)"  # Fails at COMMIT or PREPARE.

@@ -9,8 +9,8 @@ from contextlib import closing
 from typing import Any, Callable, Dict, List
 
 import assent
-from cluster import shared
-from connect import async_client, blocking_client
+from assent_testkit.clients import async_client, blocking_client
+from assent_testkit.cluster import shared
 from entries import execute, insert, require
 
 VENDORS = {"default": "postgresql", "stock": "mysql"}

@@ -4,7 +4,7 @@ from typing import Any
 import grpc
 
 from assent.v1 import admin_service_pb2 as admin
-from cluster import HANG_TIMEOUT, Cluster, wait_until
+from assent_testkit.cluster import HANG_TIMEOUT, Cluster, wait_until
 
 
 def _status(address: str) -> Any:

@@ -4,7 +4,7 @@ import threading
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any, Callable, List
 
-from cluster import HANG_TIMEOUT, wait_until
+from assent_testkit.cluster import HANG_TIMEOUT, wait_until
 from entries import EntriesTest, execute, insert
 
 RESOURCES = ("bank_pg", "bank_my")

@@ -8,7 +8,7 @@ from tempfile import TemporaryDirectory
 from typing import Iterator
 
 import psycopg2
-from cluster import HANG_TIMEOUT, shared, wait_until
+from assent_testkit.cluster import HANG_TIMEOUT, shared, wait_until
 from entries import execute
 
 _AS_NOBODY = ["--reuid=nobody", "--regid=nogroup", "--clear-groups"] if os.geteuid() == 0 else []

@@ -8,9 +8,9 @@ from collections import Counter
 from typing import Any, Callable, Dict, List
 
 import assent
-from books import ACCOUNTS, BooksTest
-from cluster import HANG_TIMEOUT, wait_until
-from connect import async_client, blocking_client
+from assent_testkit.books import ACCOUNTS, BooksTest
+from assent_testkit.clients import async_client, blocking_client
+from assent_testkit.cluster import HANG_TIMEOUT, wait_until
 from settled import wait_until_settled
 
 # What is written into each database beside the balance: one line for each transfer.

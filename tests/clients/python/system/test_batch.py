@@ -5,9 +5,9 @@ from decimal import Decimal
 from typing import Any, Tuple
 
 import assent
+from assent_testkit.solo import AGENT
 from entries import execute, insert
 from metered import VIOLATION, WRITE, MeteredTest
-from solo import AGENT
 
 ADD = "INSERT INTO entries (v) VALUES (%s)"
 BOTH = [("bank_pg", ADD, ["a"], 1), ("bank_my", ADD, ["a"], 1)]

@@ -14,8 +14,8 @@ import asgiref.sync
 import assent
 import assent.django
 import django.conf
-from cluster import HANG_TIMEOUT, shared, wait_until
-from connect import PATIENCE
+from assent_testkit.clients import PATIENCE
+from assent_testkit.cluster import HANG_TIMEOUT, shared, wait_until
 from django.db import DatabaseError, IntegrityError, connections, models, transaction
 from django.http import HttpResponse, StreamingHttpResponse
 from django.test import AsyncClient, Client

@@ -10,7 +10,7 @@ import sys
 from pathlib import Path
 from typing import Any
 
-from cluster import shared
+from assent_testkit.cluster import shared
 from entries import EntriesTest
 
 SEEDS = os.environ.get("ASSENT_TEST_SEEDS", "0,30").split(",")

@@ -3,7 +3,7 @@ import subprocess
 import sys
 from pathlib import Path
 
-from cluster import shared
+from assent_testkit.cluster import shared
 
 HERE = Path(__file__).parent
 WITHOUT_MIDDLEWARE = """

@@ -4,8 +4,8 @@ import unittest
 from dataclasses import replace
 
 import assent
-from cluster import shared, wait_until
-from connect import PATIENCE
+from assent_testkit.clients import PATIENCE
+from assent_testkit.cluster import shared, wait_until
 from settled import wait_until_settled
 
 

@@ -4,7 +4,7 @@ from contextlib import contextmanager
 from typing import Any, Iterator
 
 import assent
-from connect import async_client
+from assent_testkit.clients import async_client
 from entries import SESSION_ID, EntriesTest, execute, insert, require
 
 

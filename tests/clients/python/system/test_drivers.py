@@ -12,8 +12,8 @@ import psycopg
 import psycopg2
 import pymysql
 import sqlalchemy
-from cluster import Cluster, shared
-from connect import async_client, blocking_client
+from assent_testkit.clients import async_client, blocking_client
+from assent_testkit.cluster import Cluster, shared
 
 ADD = "INSERT INTO notes(text) VALUES ('by its driver')"
 

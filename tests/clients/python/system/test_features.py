@@ -2,8 +2,8 @@
 import asyncio
 
 import assent
-from cluster import HANG_TIMEOUT
-from connect import async_client
+from assent_testkit.clients import async_client
+from assent_testkit.cluster import HANG_TIMEOUT
 from entries import EntriesTest, execute, insert
 
 COUNT = "SELECT count(*) FROM entries"

@@ -2,7 +2,7 @@
 from dataclasses import replace
 
 import assent
-from connect import PATIENCE
+from assent_testkit.clients import PATIENCE
 from entries import EntriesTest, insert
 from settled import wait_until_settled
 

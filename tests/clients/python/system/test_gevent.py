@@ -4,7 +4,7 @@ import sys
 import threading
 from pathlib import Path
 
-from cluster import HANG_TIMEOUT
+from assent_testkit.cluster import HANG_TIMEOUT
 from entries import EntriesTest
 from settled import wait_until_settled
 

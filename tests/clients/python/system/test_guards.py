@@ -6,7 +6,7 @@ from contextlib import suppress
 from typing import Any, Callable, List
 
 import assent
-from cluster import HANG_TIMEOUT, wait_until
+from assent_testkit.cluster import HANG_TIMEOUT, wait_until
 from entries import EntriesTest, execute, insert, require
 
 DUPLICATE = insert("a")

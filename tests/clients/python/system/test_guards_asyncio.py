@@ -5,7 +5,7 @@ from contextlib import nullcontext, suppress
 from typing import Any
 
 import assent
-from connect import async_client
+from assent_testkit.clients import async_client
 from entries import EntriesTest, insert, require
 from test_guards import FAILS_LATE
 

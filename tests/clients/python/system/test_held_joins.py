@@ -20,8 +20,8 @@ import sqlalchemy as sa
 import test_django
 from alchemy_setup import post
 from assent._compat.sqlalchemy.registered import _resources as registered_engines
-from cluster import HANG_TIMEOUT, wait_until
-from connect import PATIENCE
+from assent_testkit.clients import PATIENCE
+from assent_testkit.cluster import HANG_TIMEOUT, wait_until
 from django.db import InterfaceError, close_old_connections, connections
 from django.db.utils import load_backend
 from entries import SESSION_ID, execute, insert, require

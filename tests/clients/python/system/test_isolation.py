@@ -7,7 +7,7 @@ from functools import partial
 from typing import Any, Dict, List
 
 import assent
-from connect import async_client, await_snapshots
+from assent_testkit.clients import async_client, await_snapshots
 from entries import EntriesTest, execute, insert, require
 from skew import READ, RESOURCES, SERIALIZABLE, Claim, count_claims, on_connections
 

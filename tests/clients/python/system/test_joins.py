@@ -6,8 +6,8 @@ from dataclasses import replace
 from typing import Any
 
 import assent
-from cluster import HANG_TIMEOUT
-from connect import PATIENCE
+from assent_testkit.clients import PATIENCE
+from assent_testkit.cluster import HANG_TIMEOUT
 from entries import EntriesTest, execute, insert
 
 

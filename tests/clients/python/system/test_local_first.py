@@ -11,10 +11,10 @@ from urllib.parse import urlparse
 
 import assent
 from assent._transport.io import finish
-from connect import PATIENCE, async_client
+from assent_testkit.clients import PATIENCE, async_client
+from assent_testkit.wiretap import Wiretap, cut
 from entries import EntriesTest, execute, insert, require, sample
 from outage import stopped_server
-from wiretap import Wiretap, cut
 
 Add = Callable[[Any, str, Any], Any]
 

@@ -9,8 +9,8 @@ from pathlib import Path
 from typing import List
 from urllib.parse import urlparse
 
-from cluster import Cluster, shared, wait_until
-from connect import await_snapshots
+from assent_testkit.clients import await_snapshots
+from assent_testkit.cluster import Cluster, shared, wait_until
 
 ROOT = Path(__file__).parents[4]
 

@@ -20,13 +20,13 @@ import pymysql
 import sqlalchemy as sa
 import test_django
 from assent._compat.sqlalchemy.registered import _resources as registered_engines
-from cluster import HANG_TIMEOUT
+from assent_testkit.cluster import HANG_TIMEOUT
+from assent_testkit.solo import AGENT, COORDINATOR
+from assent_testkit.wiretap import cut
 from django.db import connections, transaction
 from entries import execute, insert, require
 from metered import ONE_PHASE, TWO_PHASES, VIOLATION, WRITE, MeteredTest
-from solo import AGENT, COORDINATOR
 from sqlalchemy.ext.asyncio import create_async_engine
-from wiretap import cut
 
 
 def libpq_exec(address: int) -> Callable[[bytes], object]:

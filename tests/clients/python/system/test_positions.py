@@ -11,7 +11,7 @@ from unittest import mock
 import assent
 import psycopg2
 import pymysql
-from cluster import wait_until
+from assent_testkit.cluster import wait_until
 from entries import execute, require
 from metered import TWO_PHASES, WRITE, MeteredTest
 from standby import synchronous_standby

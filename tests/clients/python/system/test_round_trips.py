@@ -8,10 +8,10 @@ from unittest import mock
 import assent
 import psycopg2
 import pymysql
-from cluster import HANG_TIMEOUT, wait_until
+from assent_testkit.cluster import HANG_TIMEOUT, wait_until
+from assent_testkit.solo import COORDINATOR
 from entries import execute, insert, require
 from metered import TWO_PHASES, WRITE, MeteredTest
-from solo import COORDINATOR
 
 
 class Transfers(MeteredTest):

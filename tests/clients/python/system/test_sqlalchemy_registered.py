@@ -10,7 +10,7 @@ import assent.sqlalchemy
 import sqlalchemy as sa
 from alchemy_setup import QUICK, Order, Stock, post
 from assent._integrations import starlette_responses
-from connect import async_client
+from assent_testkit.clients import async_client
 from entries import execute, insert, require
 from outage import stopped_server
 from sqlalchemy.ext.asyncio import AsyncSession, create_async_engine

@@ -16,9 +16,9 @@ import sqlalchemy as sa
 from alchemy_setup import DRIVERS, Order, SessionsTest, Stock
 from assent._compat.sqlalchemy.registered import _resources as registered_engines
 from assent.sqlalchemy import headers, session_class, transaction
+from assent_testkit.wiretap import Wiretap, cut
 from entries import SESSION_ID, execute, insert, require, sample
 from sqlalchemy import event, exc, orm
-from wiretap import Wiretap, cut
 
 
 def write(session: Any, *rows: Any) -> None:

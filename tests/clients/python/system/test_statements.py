@@ -8,8 +8,8 @@ from decimal import Decimal
 from typing import Any, Dict, Tuple
 
 import assent
-from cluster import Cluster, shared
-from connect import blocking_client
+from assent_testkit.clients import blocking_client
+from assent_testkit.cluster import Cluster, shared
 
 DAY = datetime.timedelta(days=1)
 MOMENT = datetime.datetime(2024, 2, 29, 13, 14, 15, 678_901)

@@ -15,8 +15,8 @@ import assent
 from assent._transport import direct, encryption
 from assent._transport.coordinators import Coordinators
 from assent._transport.frames import Connection
-from cluster import HANG_TIMEOUT, shared
-from connect import PATIENCE
+from assent_testkit.clients import PATIENCE
+from assent_testkit.cluster import HANG_TIMEOUT, shared
 
 BIN = os.environ["ASSENT_BIN"]
 BARE = {"PATH": os.defpath}  # ASSENT_BIN would be taken for an option.

@@ -10,8 +10,8 @@ from typing import Any, Awaitable, Callable
 import assent
 import assent.asgi
 from alchemy_setup import Order, SessionsTest, post
-from cluster import HANG_TIMEOUT
-from connect import async_client
+from assent_testkit.clients import async_client
+from assent_testkit.cluster import HANG_TIMEOUT
 from entries import EntriesTest, execute, insert, require
 
 REFUSAL = "has written was still running"

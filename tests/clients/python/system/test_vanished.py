@@ -5,7 +5,7 @@ import sys
 import time
 import unittest
 
-from cluster import HANG_TIMEOUT, shared
+from assent_testkit.cluster import HANG_TIMEOUT, shared
 
 HOLDS = """
 import time, assent, cluster, connect

@@ -6,7 +6,7 @@ import tempfile
 import unittest
 from pathlib import Path
 
-from cluster import shared, wait_until
+from assent_testkit.cluster import shared, wait_until
 from java_programs import JAVA, JAVAC, ROOT, example, imports, jdbc_urls
 
 BUILT = ROOT / "build/java/starter-tests"

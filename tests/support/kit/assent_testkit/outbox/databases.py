@@ -12,10 +12,10 @@ from typing import Any, Callable, Dict, List, Optional, Type, TypeVar
 
 import psycopg2
 import pymysql
-from address import HOST
-from cluster import HANG_TIMEOUT
-from outbox_gate import Gate
-from servers import _LAUNCHER, Mariadb, Postgresql, Server
+from assent_testkit.cluster import HANG_TIMEOUT
+from assent_testkit.databases.server import _LAUNCHER, Mariadb, Postgresql, Server
+from assent_testkit.outbox.gate import Gate
+from assent_testkit.relay import HOST
 
 T = TypeVar("T")
 PG, MY = BOTH = ("bank_pg", "bank_my")

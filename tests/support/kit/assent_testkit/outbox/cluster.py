@@ -8,14 +8,14 @@ from pathlib import Path
 from typing import Any, Dict, List, Mapping, Optional, Sequence
 
 import assent
-from address import HOST
-from cluster import HANG_TIMEOUT, wait_until
-from connect import PATIENCE
-from outbox_databases import Database, PostgresqlDatabase
-from outbox_receivers import Consumer, Service
-from outbox_webhook import Request, Response, Webhook
-from policies import toml
-from testbed import Daemon, Testbed
+from assent_testkit.clients import PATIENCE
+from assent_testkit.cluster import HANG_TIMEOUT, wait_until
+from assent_testkit.outbox.databases import Database, PostgresqlDatabase
+from assent_testkit.outbox.receivers import Consumer, Service
+from assent_testkit.outbox.webhook import Request, Response, Webhook
+from assent_testkit.policies import toml
+from assent_testkit.relay import HOST
+from assent_testkit.testbed import Daemon, Testbed
 
 LONG_MS = int(1000 * HANG_TIMEOUT)
 

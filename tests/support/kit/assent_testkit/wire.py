@@ -15,10 +15,10 @@ from urllib.parse import quote, urlencode
 
 import assent
 import grpc
-from cluster import HANG_TIMEOUT
+from assent_testkit.cluster import HANG_TIMEOUT
 from google.protobuf import descriptor_pb2, message_factory
 
-ROOT = Path(__file__).resolve().parents[2]
+ROOT = Path(__file__).resolve().parents[4]
 _CODES = {code.value[0]: code.name for code in grpc.StatusCode}
 
 

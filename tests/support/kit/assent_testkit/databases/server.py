@@ -12,13 +12,17 @@ from typing import Any, Dict, List, Optional, Sequence, Set
 
 import psycopg2
 import pymysql
-from address import HOST, reserve_port
-from cluster import HANG_TIMEOUT, wait_until
+from assent_testkit.cluster import HANG_TIMEOUT, wait_until
+from assent_testkit.relay import HOST, reserve_port
 
 _AS_NOBODY = ["--reuid=nobody", "--regid=nogroup", "--clear-groups"] if os.geteuid() == 0 else []
 _LAUNCHER = ["setpriv", *_AS_NOBODY, "--pdeathsig", "KILL"]
 TABLES = ("CREATE TABLE entries (id varchar(80) PRIMARY KEY)",
           "CREATE TABLE totals (worker varchar(80) PRIMARY KEY, n int NOT NULL)")
+
+
+def is_open(connection: Any) -> bool:
+    return bool(connection.open if hasattr(connection, "open") else not connection.closed)
 
 
 class Server(ABC):

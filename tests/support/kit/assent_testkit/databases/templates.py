@@ -16,9 +16,9 @@ from typing import Any, Dict, List, Optional, Set, Type
 
 import psycopg2
 import pymysql
-from cluster import HANG_TIMEOUT, wait_until
-from machines import Machine
-from servers import TABLES, Mariadb, Mysql, MysqlFamily, Postgresql, Server
+from assent_testkit.cluster import HANG_TIMEOUT, wait_until
+from assent_testkit.databases.server import TABLES, Mariadb, Mysql, MysqlFamily, Postgresql, Server
+from assent_testkit.network import Machine
 
 _SERVER_IDS = itertools.count(1)
 

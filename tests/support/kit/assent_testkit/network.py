@@ -4,7 +4,7 @@ import subprocess
 from contextlib import ExitStack
 from typing import List, Set
 
-from address import HOST
+from assent_testkit.relay import HOST
 
 
 class Machine:

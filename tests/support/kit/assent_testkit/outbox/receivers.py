@@ -7,8 +7,8 @@ from dataclasses import dataclass
 from functools import partial
 from typing import Any, Callable, Dict, List, Mapping, Optional, Sequence, Set, Tuple
 
-from outbox_databases import Database, StepRefused
-from outbox_webhook import Request, Response
+from assent_testkit.outbox.databases import Database, StepRefused
+from assent_testkit.outbox.webhook import Request, Response
 
 
 def note(entry: str, resources: Sequence[str], **more: Any) -> str:

@@ -8,12 +8,12 @@ from pathlib import Path
 from typing import Any, Callable, Dict, List, Optional, Set, Tuple
 
 import assent
-from cluster import HANG_TIMEOUT, wait_until
-from connect import PATIENCE
-from copyable import SERVERS, Database, template
-from machines import Machine, Network
-from policies import BIN, toml
-from testbed import Daemon, Testbed, insert, unique
+from assent_testkit.clients import PATIENCE
+from assent_testkit.cluster import HANG_TIMEOUT, wait_until
+from assent_testkit.databases.templates import SERVERS, Database, template
+from assent_testkit.network import Machine, Network
+from assent_testkit.policies import BIN, toml
+from assent_testkit.testbed import Daemon, Testbed, insert, unique
 
 LOSSES = {"commits_lost", "commits_unproven"}
 _ROLES = {"root": "admin", "prometheus": "monitor", "shop": "service"}

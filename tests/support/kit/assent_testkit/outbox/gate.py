@@ -5,7 +5,7 @@ import threading
 from contextlib import contextmanager, suppress
 from typing import Callable, Iterator, List, Optional
 
-from address import HOST, Address
+from assent_testkit.relay import HOST, Address
 
 
 def _commits_a_branch(request: bytes) -> bool:

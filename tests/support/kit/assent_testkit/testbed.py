@@ -13,12 +13,12 @@ from pathlib import Path
 from typing import Any, Callable, Dict, Iterator, List, Optional, Sequence
 
 import assent
-from address import HOST, reserve_port
-from cluster import HANG_TIMEOUT, wait_until
-from connect import PATIENCE
-from policies import BIN, ENVIRONMENT, certificate, toml
-from servers import Mariadb, Postgresql, Server
-from wire import ROOT, Grpc, Http, Refused
+from assent_testkit.clients import PATIENCE
+from assent_testkit.cluster import HANG_TIMEOUT, wait_until
+from assent_testkit.databases.server import Mariadb, Postgresql, Server
+from assent_testkit.policies import BIN, ENVIRONMENT, certificate, toml
+from assent_testkit.relay import HOST, reserve_port
+from assent_testkit.wire import ROOT, Grpc, Http, Refused
 
 _LAUNCHER = ["setpriv", "--pdeathsig", "KILL"]
 

@@ -2,7 +2,7 @@
 from contextlib import suppress
 
 import assent
-from cluster import HANG_TIMEOUT, Cluster, wait_until
+from assent_testkit.cluster import HANG_TIMEOUT, Cluster, wait_until
 
 PATIENCE = assent.Patience(begin=HANG_TIMEOUT, work=HANG_TIMEOUT, commit=HANG_TIMEOUT,
                            rollback=HANG_TIMEOUT, promote=HANG_TIMEOUT)

@@ -15,8 +15,8 @@ from pathlib import Path
 from typing import Any, Dict, List, NamedTuple, Optional, Set, Tuple
 from urllib.parse import urlsplit
 
-import cluster
-from metrics_page import read_metrics
+from assent_testkit import cluster
+from assent_testkit.metrics_page import read_metrics
 
 LONG_MS = int(1000 * cluster.HANG_TIMEOUT)
 _LONG_TIMEOUTS = dict.fromkeys(("join_wait_ms", "link_silence_max_ms", "prepare_timeout_ms",

@@ -15,8 +15,8 @@ from pathlib import Path
 from typing import Any, Dict, Tuple
 from urllib.parse import urlsplit
 
-from cluster import HANG_TIMEOUT, shared, wait_until
-from metrics_page import read_metrics
+from assent_testkit.cluster import HANG_TIMEOUT, shared, wait_until
+from assent_testkit.metrics_page import read_metrics
 
 COORDINATOR, AGENT = "assentd", "assent-agent"
 _LONG_MS = int(1000 * HANG_TIMEOUT)

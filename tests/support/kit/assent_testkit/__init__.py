@@ -1,0 +1,1 @@
+"""Clusters, databases, replicas and relays for the script suites. See CONTRIBUTING.md."""

@@ -1,0 +1,1 @@
+"""Private database servers, their replicas and their backups."""

@@ -1,0 +1,1 @@
+"""A cluster with an outbox, and the receivers of its messages."""
