@@ -11,7 +11,7 @@ from pathlib import Path
 from typing import Dict
 from unittest import mock
 
-from assent_testkit import testbed
+from assent_testkit import processes, testbed
 from assent_testkit.policies import policy
 from test_libassent import run_libassent
 
@@ -39,7 +39,7 @@ def in_access_control(dump: str) -> int:
 
 def measure_round(bed: testbed.Testbed, dumps: Path) -> Dict[str, float]:
     """The instructions of access control per commit, by server."""
-    pids = {server.name: server._process.pid for server in bed.servers if server._process}
+    pids = {server.name: server.pid for server in bed.servers}
 
     def control(command: str) -> None:
         with ThreadPoolExecutor(len(pids)) as pool:
@@ -61,9 +61,9 @@ def main(dumps: Path) -> None:
     text = policy({**services, "service.shop": {"write": ["bank_pg", "bank_my"]},
                    "revoked": {"names": [f"old{n}" for n in range(10)],
                                "serials": [f"{n:x}" * 40 for n in range(1, 11)]}})
-    launcher = [*testbed._LAUNCHER, "valgrind", "--tool=callgrind", "--fair-sched=yes",
+    launcher = [*processes.LAUNCHER, "valgrind", "--tool=callgrind", "--fair-sched=yes",
                 "--compress-strings=no", f"--callgrind-out-file={dumps}/%p"]
-    with mock.patch.object(testbed, "_LAUNCHER", launcher), testbed.Testbed(text) as bed:
+    with mock.patch.object(processes, "LAUNCHER", launcher), testbed.Testbed(text) as bed:
         run_libassent(bed, "LoadTest")  # Warms up the sessions.
         rounds = [measure_round(bed, dumps) for _ in range(ROUNDS)]
     print("| Server | Median | Minimum | Maximum |\n|:--|--:|--:|--:|")

@@ -3,9 +3,9 @@ import os
 import pwd
 import unittest
 
-from assent_testkit.cluster import wait_until
 from assent_testkit.policies import SHOP_URI, certificate, policy
 from assent_testkit.testbed import Daemon, Testbed, denied, insert, retry, stored_in, unique
+from assent_testkit.waiting import wait_until
 from assent_testkit.wire import Direct, Stream
 
 

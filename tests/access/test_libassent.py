@@ -3,7 +3,8 @@ import subprocess
 import unittest
 from pathlib import Path
 
-from assent_testkit.policies import BIN, ENVIRONMENT, certificate, policy
+from assent_testkit.policies import certificate, policy
+from assent_testkit.programs import BIN, ENVIRONMENT
 from assent_testkit.testbed import Testbed, stored_in
 
 

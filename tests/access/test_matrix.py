@@ -4,9 +4,9 @@ import functools
 import unittest
 from typing import Any, Callable, Dict, Iterable, Set, Tuple
 
-from assent_testkit.cluster import HANG_TIMEOUT
 from assent_testkit.policies import policy, serial
 from assent_testkit.testbed import Daemon, Testbed, hello, retry, unique
+from assent_testkit.timeouts import HANG_TIMEOUT
 from assent_testkit.wire import CALLS, MULTIPLEXED, Direct, Grpc, Refused, Stream, message_type
 
 NODE, AGENT, SERVICE, ADMIN = {"node2"}, {"agent-probe"}, {"shop"}, {"root"}

@@ -8,10 +8,10 @@ from pathlib import Path
 from typing import Any, Callable, Dict, List, Tuple
 
 import assent
-from assent_testkit.cluster import HANG_TIMEOUT
 from assent_testkit.policies import LEAST_PRIVILEGE, policy, tls_options
 from assent_testkit.testbed import (Daemon, Testbed, databases, denied, enum_name, insert,
                                     stored_in, unique)
+from assent_testkit.timeouts import HANG_TIMEOUT
 from assent_testkit.wire import Direct, Refused
 
 RIVAL = {"service.rival": LEAST_PRIVILEGE["service.shop"]}

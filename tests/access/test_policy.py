@@ -6,9 +6,10 @@ import unittest
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any, Dict, Set, Tuple
 
-from assent_testkit.cluster import wait_until
-from assent_testkit.policies import BIN, ENVIRONMENT, Sections, certificate, policy, serial
+from assent_testkit.policies import Sections, certificate, policy, serial
+from assent_testkit.programs import BIN, ENVIRONMENT
 from assent_testkit.testbed import Daemon, Testbed, denied, hello, insert, retry, stored_in, unique
+from assent_testkit.waiting import wait_until
 from assent_testkit.wire import Refused
 
 

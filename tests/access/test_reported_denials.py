@@ -5,10 +5,9 @@ from functools import partial
 from typing import Set
 
 import assent
-from assent_testkit.cluster import wait_until
 from assent_testkit.policies import policy
-from assent_testkit.relay import HOST
 from assent_testkit.testbed import Testbed, databases, insert, stored_in, unique
+from assent_testkit.waiting import wait_until
 
 READER = {"service.reports": {"read": ["bank_*"]}}
 
@@ -39,7 +38,7 @@ class ReportedDenials(unittest.TestCase):
 
     def test_a_serializable_read_that_needs_a_write_grant(self) -> None:
         databases()["bank_pg"].run("GRANT CREATE ON DATABASE bank TO ordinary")
-        databases()["bank_my"].run(f"GRANT ALL ON bank.assent_commit_order TO ordinary@'{HOST}'")
+        databases()["bank_my"].run("GRANT ALL ON bank.assent_commit_order TO ordinary")
         bed = self.enterContext(Testbed())
         for mode, readable in (("report", {"bank_pg", "bank_my"}), ("enforce", {"bank_pg"})):
             bed.apply(policy(READER, mode))

@@ -6,9 +6,10 @@ from contextlib import suppress
 from typing import Any, Callable, Dict, List
 
 import grpc
-from assent_testkit.cluster import HANG_TIMEOUT, wait_until
 from assent_testkit.policies import policy, serial
 from assent_testkit.testbed import Daemon, Testbed, denied, hello, insert, retry, stored_in, unique
+from assent_testkit.timeouts import HANG_TIMEOUT
+from assent_testkit.waiting import wait_until
 from assent_testkit.wire import Direct, Grpc, Refused, Stream
 
 PROBE = {"agent.agent-probe": {"agent_ids": ["*"]}}

@@ -9,9 +9,10 @@ from contextlib import contextmanager
 from typing import Any, Dict, Iterator, List, Tuple
 
 import assent
-from assent_testkit.cluster import HANG_TIMEOUT, wait_until
 from assent_testkit.policies import policy, tls_options
 from assent_testkit.testbed import Testbed, databases, denied, insert, retry, unique
+from assent_testkit.timeouts import HANG_TIMEOUT
+from assent_testkit.waiting import wait_until
 from assent_testkit.wire import Refused
 
 WORKERS = 3

@@ -5,9 +5,9 @@ from contextlib import closing
 from typing import Dict
 
 import psycopg2
-from assent_testkit.cluster import wait_until
-from assent_testkit.relay import HOST
+from assent_testkit.ports import HOST
 from assent_testkit.testbed import Testbed, databases
+from assent_testkit.waiting import wait_until
 
 
 class ResourceInit(unittest.TestCase):
@@ -23,7 +23,7 @@ class ResourceInit(unittest.TestCase):
         return {one["name"]: one["level"] for one in examination["checks"]}
 
     def test_a_witness_is_optional(self) -> None:
-        databases()["bank_my"].run(f"GRANT ALL ON bank.assent_commit_order TO ordinary@'{HOST}'")
+        databases()["bank_my"].run("GRANT ALL ON bank.assent_commit_order TO ordinary")
         levels = self.init("bank_my")
         self.assertEqual((levels["witness"], levels["serializable"]), ("ADVICE", "OK"))
 

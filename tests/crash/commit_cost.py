@@ -9,8 +9,8 @@ from contextlib import ExitStack, closing
 from pathlib import Path
 
 import MySQLdb
-from assent_testkit.databases.server import Mariadb
-from assent_testkit.relay import HOST
+from assent_testkit.databases.mariadb import Mariadb
+from assent_testkit.ports import HOST
 
 ROUNDS, SECONDS, CALLERS = 5, 1.0, (1, 8)
 TEMPLATES = json.loads(

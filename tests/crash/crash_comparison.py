@@ -8,7 +8,7 @@ from contextlib import closing
 from typing import Dict, Set
 
 import remedies
-from assent_testkit.databases.templates import Database
+from assent_testkit.databases.server import Server
 from crash_site import MARIADB, Site
 from writers import GLOBAL, HOT_ROWS, Reports, Writer, global_ones
 
@@ -125,7 +125,7 @@ class Comparison:
         site.expect("the remedies leave nothing prepared, and the replica catches up", settled)
         return done
 
-    def _check_released(self, name: str, server: Database) -> None:
+    def _check_released(self, name: str, server: Server) -> None:
         self._site.expect(f"nothing is prepared on the {name}", lambda: not server.prepared())
         if server.kind == "postgresql":  # A standby lists no prepared branch, and can't lock rows.
             self._site.expect(f"no writer is open on the {name}", lambda: server.value(

@@ -6,10 +6,10 @@ import os
 import unittest
 from typing import Any, Dict, List
 
-from assent_testkit.databases.server import MysqlFamily
-from assent_testkit.databases.templates import Database
+from assent_testkit.databases.mysql_family import MysqlFamily
+from assent_testkit.databases.server import Server
 from assent_testkit.installation import Installation
-from assent_testkit.policies import toml
+from assent_testkit.programs import toml
 
 MARIADB = ("mariadb", "mariadb11")
 _FETCHED = {"mariadb11": "ASSENT_MARIADB11", "mysql": "ASSENT_MYSQL"}
@@ -35,8 +35,8 @@ def _users(kind: str) -> List[str]:
 
 
 class Site(Installation):
-    """`kind` is a key of copyable.SERVERS. `replica_key` is the key of the resource that names the
-    replica, if any. `resource` has further keys, and `options` are those of assentd."""
+    """`kind` is a key of templates.SERVERS. `replica_key` is the key of the resource that names
+    the replica, if any. `resource` has further keys, and `options` are those of assentd."""
 
     def __init__(self, kind: str, *, synchronous: bool = True, binlog_grants: bool = False,
                  replica_key: str = "replicas", resource: Dict[str, Any] = {},
@@ -45,8 +45,8 @@ class Site(Installation):
             raise unittest.SkipTest(f"{kind} could not be fetched")
         options = {"resend_interval_ms": 200, "resend_interval_max_ms": 500, **options}
         super().__init__(kind, setup=tuple(_users(kind)), **options)
-        self.database: Database = self.primary.database
-        self.replica: Database = self.standby.database
+        self.database: Server = self.primary.database
+        self.replica: Server = self.standby.database
         self.replica_address = f"{self.replica.machine.address}:{self.replica.port}"
         self.agent = self.primary.agent
         self._synchronous = synchronous

@@ -8,8 +8,8 @@ from typing import Callable, Iterator
 
 import pymysql
 import remedies
+from assent_testkit.programs import ROOT
 from assent_testkit.testbed import Daemon, insert
-from assent_testkit.wire import ROOT
 from crash_site import Site
 
 TEMPLATES = json.loads((ROOT / "tests/clients/vectors/local_commit.json").read_text())

@@ -3,7 +3,8 @@ finding, the binary logs and the replica's status."""
 import re
 from typing import Any, Dict, List, Optional
 
-from assent_testkit.databases.server import MysqlFamily, Server
+from assent_testkit.databases.mysql_family import MysqlFamily
+from assent_testkit.databases.server import Server
 
 UNIDENTIFIED = "unidentified branch"
 ONLY_ON_REPLICA = "prepared only on replica"

@@ -9,9 +9,9 @@ from typing import Any, Optional
 import assent
 import psycopg2
 import pymysql
-from assent_testkit.cluster import wait_until
 from assent_testkit.installation import Installation
 from assent_testkit.testbed import insert, unique
+from assent_testkit.waiting import wait_until
 
 HOUR_MS = 3_600_000  # No timeout of a server expires during a test.
 CLOSED = (psycopg2.Error, pymysql.Error)

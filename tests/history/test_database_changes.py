@@ -7,10 +7,11 @@ from typing import Any, List, Set
 
 import assent
 from assent_testkit.clients import PATIENCE
-from assent_testkit.cluster import wait_until
-from assent_testkit.databases.templates import PostgresqlDatabase, template
+from assent_testkit.databases.postgresql import Postgresql
+from assent_testkit.databases.templates import template
 from assent_testkit.installation import LOSSES, statements
 from assent_testkit.testbed import insert, unique
+from assent_testkit.waiting import wait_until
 from scenario_case import Scenario
 
 
@@ -499,7 +500,7 @@ class PostgresqlBackups(Scenario):
         """The recovered server has the branch prepared, so the unwanted commit is repeated."""
         bed = self.install()
         database = bed.primary.database
-        assert isinstance(database, PostgresqlDatabase)
+        assert isinstance(database, Postgresql)
         bed.transfer_and_mark()
         database.back_up(bed.backup)
         kept = bed.transfer_and_mark()
@@ -518,5 +519,5 @@ class PostgresqlBackups(Scenario):
             "ALTER TABLE entries OWNER TO keeper", "ALTER TABLE totals OWNER TO keeper"))
         bed.transfer_and_mark()
         database = bed.primary.database
-        assert isinstance(database, PostgresqlDatabase)
+        assert isinstance(database, Postgresql)
         self.assertRegex(database.dump("keeper").decode(), r"COPY assent_history\.marks .*\nbank\.")

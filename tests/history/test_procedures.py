@@ -3,14 +3,14 @@ import shutil
 import signal
 import subprocess
 import unittest
-from contextlib import ExitStack, closing
+from contextlib import closing
 from typing import Any, Callable, List, Set
 
-from assent_testkit.cluster import HANG_TIMEOUT
-from assent_testkit.databases.templates import PostgresqlDatabase, template
+from assent_testkit.databases.postgresql import Postgresql
+from assent_testkit.databases.templates import template
 from assent_testkit.installation import LOSSES, Installation, statements
-from assent_testkit.network import Machine
 from assent_testkit.testbed import unique
+from assent_testkit.timeouts import HANG_TIMEOUT
 from scenario_case import Scenario
 
 
@@ -68,10 +68,9 @@ class Upgrade(Procedure):
         database.run(*afterwards)
 
     def test_pg_upgrade(self) -> None:
-        source = PostgresqlDatabase(self.enterContext(ExitStack()), Machine())
-        source.initialize(compact=False)
-        database = self.install(data=source.data).primary.database
-        assert isinstance(database, PostgresqlDatabase)
+        data = template(self.kind, "bank", compact=False)
+        database = self.install(data=data).primary.database
+        assert isinstance(database, Postgresql)
         self.migrate(database.upgrade)
         self.assert_intact(self.bed)
 
@@ -112,7 +111,7 @@ class PointInTime(Procedure):
     def test_postgresql_recovery_target(self) -> None:
         bed = self.install()
         database = bed.primary.database
-        assert isinstance(database, PostgresqlDatabase)
+        assert isinstance(database, Postgresql)
         database.back_up(bed.backup)
         bed.transfer_and_mark()
         unwanted = bed.batches.batch(statements("unwanted")).result.gtrid
@@ -125,7 +124,7 @@ class PointInTime(Procedure):
     def test_postgresql_branch_that_a_mark_covers(self) -> None:
         bed = self.install(finish_grace_ms=60_000)
         database = bed.primary.database
-        assert isinstance(database, PostgresqlDatabase)
+        assert isinstance(database, Postgresql)
         database.back_up(bed.backup)
         bed.transfer_and_mark()
         begun = bed.begin("", branches=[{"resource": "bank",

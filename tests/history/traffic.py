@@ -7,10 +7,10 @@ from typing import Any, Callable, Dict, Iterator, List, Optional
 import assent
 import psycopg2
 import pymysql
-from assent_testkit.cluster import HANG_TIMEOUT
 from assent_testkit.databases.server import is_open
 from assent_testkit.installation import Host, Installation, statements
 from assent_testkit.testbed import unique
+from assent_testkit.timeouts import HANG_TIMEOUT
 
 TIMEOUT = 3  # Seconds after which an application gives up on a silent host, and starts again.
 _PATIENCE = assent.Patience(one_try=TIMEOUT, begin=1, work=1, commit=TIMEOUT, rollback=1)

@@ -3,10 +3,11 @@ import itertools
 from typing import Any, Callable, List, Mapping, Optional
 
 import assent
-from assent_testkit.cluster import HANG_TIMEOUT, wait_until
-from assent_testkit.policies import toml
-from assent_testkit.relay import HOST
+from assent_testkit.ports import HOST
+from assent_testkit.programs import toml
 from assent_testkit.testbed import Daemon, Testbed
+from assent_testkit.timeouts import HANG_TIMEOUT
+from assent_testkit.waiting import wait_until
 from history import Anomaly, Append, Attempt, Key, Read, find_anomalies
 from list_stores import DRIVER_ERRORS, PG, THIRD, append_sql, parse_list, read_sql, stores
 

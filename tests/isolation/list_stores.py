@@ -8,10 +8,13 @@ from typing import Any, Dict, List, Tuple
 
 import psycopg2
 import pymysql
-from assent_testkit.cluster import HANG_TIMEOUT, wait_until
-from assent_testkit.databases.server import _LAUNCHER, Mariadb, Mysql, Server
-from assent_testkit.relay import HOST
+from assent_testkit.databases.mariadb import Mariadb
+from assent_testkit.databases.mysql import Mysql
+from assent_testkit.databases.server import Server
+from assent_testkit.ports import HOST
 from assent_testkit.testbed import databases
+from assent_testkit.timeouts import HANG_TIMEOUT
+from assent_testkit.waiting import wait_until
 from history import Append, Key
 
 PG, MARIADB, THIRD = RESOURCES = ("bank_pg", "bank_my", "bank_third")
@@ -45,28 +48,18 @@ def parse_list(text: str) -> Tuple[int, ...]:
 class Store:
     """MariaDB or MySQL."""
 
-    _crash_signal = signal.SIGKILL
-    _setup: Tuple[str, ...] = (f"GRANT CREATE ON bank.* TO ordinary@'{HOST}'",)
+    _setup: Tuple[str, ...] = ("GRANT CREATE ON bank.* TO ordinary",)
 
     def __init__(self, server: Server) -> None:
         self.server = server
         server.run("CREATE TABLE lists (id int PRIMARY KEY, elements text NOT NULL)", *self._setup)
-        (server.directory / "init.sql").write_text("")  # It would run again at each restart.
 
     def reset(self, rows: int) -> None:
         values = ",".join(f"({row}, '')" for row in range(rows) if not starts_absent(row))
         self.server.run("TRUNCATE lists", f"INSERT INTO lists VALUES {values}")
 
-    def kill(self) -> None:
-        process: Any = self.server._process
-        process.send_signal(self._crash_signal)
-        process.wait(HANG_TIMEOUT)
-
     def crash(self) -> None:
-        """Also restarts it. Call it in the main thread: a server ends with its thread."""
-        self.kill()
-        process: Any = self.server._process
-        self.server.start(*process.args[len(_LAUNCHER):])
+        self.server.crash_and_restart()
 
     def connect(self) -> Any:
         """As an application."""
@@ -81,7 +74,6 @@ class Store:
 
 
 class PostgresqlStore(Store):
-    _crash_signal = signal.SIGQUIT  # Immediate shutdown: no checkpoint, and no orphaned backends.
     # Sequential scans, and updates that move a row to another page, would cause needless aborts.
     _setup = ("ALTER TABLE lists SET (fillfactor = 10)",
               "ALTER ROLE ordinary SET enable_seqscan = off", "ALTER ROLE ordinary SET jit = off",

@@ -10,8 +10,9 @@ from functools import partial
 from typing import Any, Callable, Dict, Iterable, Iterator, List, NamedTuple, Sequence, Tuple
 
 import assent
-from assent_testkit.cluster import HANG_TIMEOUT, wait_until
 from assent_testkit.testbed import Daemon
+from assent_testkit.timeouts import HANG_TIMEOUT
+from assent_testkit.waiting import wait_until
 from history import Key
 from list_cluster import ListCluster, Recorded
 from list_stores import DRIVER_ERRORS, LOCK_TIMEOUT, PG, RESOURCES, stores

@@ -4,9 +4,8 @@ from contextlib import suppress
 from typing import Any
 
 import assent
-from assent_testkit.cluster import wait_until
-from assent_testkit.relay import HOST
 from assent_testkit.testbed import enum_name, insert, unique
+from assent_testkit.waiting import wait_until
 from list_cluster import ListCluster
 from list_stores import MARIADB, PG, THIRD, stores
 
@@ -39,7 +38,7 @@ class MissingPrivilege(unittest.TestCase):
                     grantees += ", PUBLIC"
             else:
                 # The privilege covers the whole database, so the other tables need their own.
-                target, grantees = "bank.*", f"ordinary@'{HOST}'"
+                target, grantees = "bank.*", "ordinary"
                 server.run(*(f"GRANT {privilege} ON {table} TO {grantees}"
                              for table in ("entries", "assent_witness")))
             server.run(f"REVOKE {privilege} ON {target} FROM {grantees}")

@@ -6,7 +6,8 @@ from functools import partial
 from typing import Any, Callable, Optional, Set
 
 import assent
-from assent_testkit.cluster import HANG_TIMEOUT, wait_until
+from assent_testkit.timeouts import HANG_TIMEOUT
+from assent_testkit.waiting import wait_until
 from history import Key
 from list_cluster import ListCluster, Recorded
 from list_stores import LOCK_TIMEOUT, MARIADB, PG, RESOURCES, THIRD, stores

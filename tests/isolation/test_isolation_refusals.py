@@ -6,9 +6,9 @@ from contextlib import closing
 from typing import Any, List
 
 import assent
-from assent_testkit.cluster import wait_until
 from assent_testkit.policies import policy
 from assent_testkit.testbed import Daemon, Testbed, insert, stored_in, unique
+from assent_testkit.waiting import wait_until
 from list_stores import MARIADB, PG, stores
 
 _RELEASED = os.getenv("ASSENT_RELEASED_BIN", "")

@@ -4,7 +4,7 @@ import unittest
 from pathlib import Path
 
 import assent
-from assent_testkit.cluster import wait_until
+from assent_testkit.waiting import wait_until
 from list_cluster import ListCluster
 from list_stores import PG, stores
 

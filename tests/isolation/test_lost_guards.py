@@ -6,9 +6,10 @@ from typing import Any, Dict, List, Set
 from unittest.mock import patch
 
 import assent
-from assent_testkit.cluster import HANG_TIMEOUT, wait_until
-from assent_testkit.databases.server import Postgresql
-from assent_testkit.relay import Address
+from assent_testkit.databases.postgresql import Postgresql
+from assent_testkit.relay import Relay
+from assent_testkit.timeouts import HANG_TIMEOUT
+from assent_testkit.waiting import wait_until
 from history import Key
 from list_cluster import ListCluster, Recorded
 from list_stores import MARIADB, PG, RESOURCES, THIRD, PostgresqlStore, stores
@@ -90,8 +91,7 @@ class Promotion(unittest.TestCase):
             old = Postgresql(cleanup)
             store, new = PostgresqlStore(old), Postgresql(cleanup, old)
             cleanup.enter_context(patch.dict(stores(), {PG: store}))
-            address = cleanup.enter_context(closing(Address()))
-            address.lead_to(old.port)
+            address = cleanup.enter_context(closing(Relay(old.port)))
             cluster = ListCluster(32, mutant=mutant)
             cluster.pg.tables = cluster.pg.tables.replace(str(old.port), str(address.port))
 
@@ -102,7 +102,7 @@ class Promotion(unittest.TestCase):
                     position = old.value("SELECT pg_current_wal_lsn()")
                     wait_until("the standby has the reader", lambda: new.run(
                         f"SELECT 1 WHERE pg_last_wal_replay_lsn() >= '{position}'"))
-                    store.kill()
+                    old.stop()
                 new.promote(old)
                 store.server = new
                 self.assertTrue(prepared_guards())

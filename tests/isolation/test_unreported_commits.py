@@ -10,8 +10,9 @@ from unittest.mock import patch
 import assent
 from assent._transport.io import finish
 from assent._transaction.transaction import TransactionCore
-from assent_testkit.cluster import HANG_TIMEOUT, wait_until
 from assent_testkit.testbed import Testbed, insert, stored_in, unique
+from assent_testkit.timeouts import HANG_TIMEOUT
+from assent_testkit.waiting import wait_until
 from list_stores import MARIADB, PG, stores
 
 _BOTH = [PG, MARIADB]

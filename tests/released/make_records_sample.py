@@ -15,10 +15,11 @@ from pathlib import Path
 from typing import Any, Dict
 
 import psycopg2
-from assent_testkit.cluster import wait_until
-from assent_testkit.policies import policy, toml
-from assent_testkit.relay import HOST
+from assent_testkit.policies import policy
+from assent_testkit.ports import HOST
+from assent_testkit.programs import toml
 from assent_testkit.testbed import databases, insert, unique
+from assent_testkit.waiting import wait_until
 from sample_cluster import ENGINES, SampleCluster
 
 GRANTS = {"service.shop": {"write": ["bank_pg", "bank_my"]},
@@ -69,7 +70,7 @@ class History:
         self.expected["outcomes"][tx.gtrid] = "COMMITTED"
         old = databases()
         databases.cache_clear()
-        databases()["bank_my"].run(f"GRANT ALL ON bank.* TO ordinary@'{HOST}'")
+        databases()["bank_my"].run("GRANT ALL ON bank.* TO ordinary")
         for resource, agent in bed.agents.items():
             agent.stop()
             agent.tables = agent.tables.replace('identity = "', 'identity = "new_').replace(

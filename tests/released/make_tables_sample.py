@@ -15,13 +15,14 @@ from pathlib import Path
 from typing import Any, Dict, Optional
 
 import assent
-from assent_testkit.cluster import wait_until
-from assent_testkit.databases.server import Mysql, Postgresql
+from assent_testkit.databases.mysql import Mysql
+from assent_testkit.databases.postgresql import Postgresql
 from assent_testkit.outbox.cluster import service_of
 from assent_testkit.outbox.databases import (PG, Database, PostgresqlDatabase, journal_sql,
                                              start_databases)
-from assent_testkit.relay import HOST
+from assent_testkit.ports import HOST
 from assent_testkit.testbed import unique
+from assent_testkit.waiting import wait_until
 from tables_cluster import MYSQL, TablesCluster
 
 # The other database of global transactions. It is not dumped.

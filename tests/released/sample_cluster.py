@@ -4,10 +4,8 @@ import subprocess
 from pathlib import Path
 from typing import Any, Dict
 
-from assent_testkit.policies import ENVIRONMENT
-from assent_testkit.relay import HOST
+from assent_testkit.programs import ENVIRONMENT, ROOT
 from assent_testkit.testbed import Testbed, databases, enum_name, retry
-from assent_testkit.wire import ROOT
 
 ENGINES = ("raft", "etcd")
 
@@ -18,7 +16,7 @@ class SampleCluster(Testbed):
     def __init__(self, engine: str) -> None:
         super().__init__(engine=engine, cluster="bank",
                          cluster_uuid="5a3b1c52-7d0e-4f6a-9b21-3c8e6d4f0a17")
-        databases()["bank_my"].run(f"GRANT CREATE ON bank.* TO ordinary@'{HOST}'")
+        databases()["bank_my"].run("GRANT CREATE ON bank.* TO ordinary")
         self.my.tables += "witness = true\n"  # Parallel commit requires it.
 
     def __enter__(self) -> "SampleCluster":

@@ -6,8 +6,8 @@ import re
 import unittest
 from typing import Any, Dict
 
+from assent_testkit.programs import ROOT
 from assent_testkit.testbed import databases
-from assent_testkit.wire import ROOT
 from google.protobuf.json_format import MessageToDict
 from sample_cluster import SampleCluster
 

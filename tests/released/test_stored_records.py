@@ -6,10 +6,10 @@ import tempfile
 import unittest
 from pathlib import Path
 
-from assent_testkit.cluster import wait_until
-from assent_testkit.policies import BIN, ENVIRONMENT
+from assent_testkit.programs import BIN, ENVIRONMENT, ROOT
 from assent_testkit.testbed import databases, denied, enum_name, insert, stored_in, unique
-from assent_testkit.wire import ROOT, Refused, Stream
+from assent_testkit.waiting import wait_until
+from assent_testkit.wire import Refused, Stream
 from sample_cluster import SampleCluster
 
 KEYS_PER_MESSAGE = 100

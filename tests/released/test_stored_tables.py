@@ -8,11 +8,11 @@ import unittest
 from contextlib import ExitStack
 from typing import Any, Dict, List
 
-from assent_testkit.cluster import wait_until
-from assent_testkit.databases.server import Mysql
+from assent_testkit.databases.mysql import Mysql
 from assent_testkit.outbox.cluster import service_of
 from assent_testkit.outbox.databases import Database, StepRefused, start_databases
-from assent_testkit.wire import ROOT
+from assent_testkit.programs import ROOT
+from assent_testkit.waiting import wait_until
 from tables_cluster import MYSQL, TablesCluster
 
 ARCHIVE = ROOT / "tests/testdata/released/83dad9e/tables.tar.xz"

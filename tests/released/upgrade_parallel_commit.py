@@ -5,9 +5,9 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any, Tuple
 
-from assent_testkit.cluster import wait_until
-from assent_testkit.policies import BIN
+from assent_testkit.programs import BIN
 from assent_testkit.testbed import databases, insert, stored_in, unique
+from assent_testkit.waiting import wait_until
 from sample_cluster import SampleCluster
 
 

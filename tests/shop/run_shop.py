@@ -11,7 +11,9 @@ from contextlib import ExitStack
 from pathlib import Path
 from threading import Thread
 
-from assent_testkit.cluster import HANG_TIMEOUT, Cluster, shared, wait_until
+from assent_testkit.cluster import Cluster, shared
+from assent_testkit.timeouts import HANG_TIMEOUT
+from assent_testkit.waiting import wait_until
 from shop_books import Books, fill, settled
 from shop_customers import Customers
 from shop_outage import check_outage, stop_assent

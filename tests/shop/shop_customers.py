@@ -7,7 +7,8 @@ from http.client import HTTPConnection, HTTPException
 from threading import Lock
 from urllib.parse import urlencode
 
-from assent_testkit.cluster import HANG_TIMEOUT, wait_until
+from assent_testkit.timeouts import HANG_TIMEOUT
+from assent_testkit.waiting import wait_until
 from shop_plan import KILLS, Answer, Order
 from shop_service import Service
 

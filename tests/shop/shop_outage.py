@@ -1,15 +1,12 @@
 """The shop while all coordinators and agents are stopped."""
 import json
-import os
-import signal
 import time
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing
 from typing import Optional
 from urllib.parse import urlencode
 
-from assent_testkit.cluster import Cluster, wait_until
-from shop_agent import running_agents
+from assent_testkit.cluster import Cluster
 from shop_plan import Answer, Order, Plan
 from shop_service import Service
 
@@ -17,12 +14,8 @@ _ORDERS = 48  # At once: three times the order service's threads.
 
 
 def stop_assent(cluster: Cluster) -> None:
-    agents = list(running_agents())
-    assert len(agents) == len(cluster.agents.split(",")), f"found the agents {agents}"
-    assert cluster.kill_coordinators(), "found no coordinator"
-    for pid in agents:
-        os.kill(pid, signal.SIGKILL)
-    wait_until("the agents have exited", lambda: not list(running_agents()))
+    for member in (*cluster.members.nodes, *cluster.agent_of.values()):
+        member.stop()
 
 
 def _request(service: Service, path: str, body: Optional[str] = None,

@@ -8,7 +8,8 @@ from http.client import HTTPException
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from typing import Any
 
-from assent_testkit.cluster import HANG_TIMEOUT, Cluster
+from assent_testkit.cluster import Cluster
+from assent_testkit.timeouts import HANG_TIMEOUT
 from shop_agent import OrdersAgent
 from shop_books import is_visible
 from shop_plan import KILLS, Order, Plan
@@ -40,7 +41,7 @@ class Proxy(ThreadingHTTPServer):
             return
         victim = order.fault.split("_")[1]
         if victim == "leader":
-            self.cluster.restart(self.cluster.kill_leader())
+            self.cluster.kill_leader().start()
         elif victim == "agent":
             self.agent.kill_and_restart()
         else:

@@ -7,7 +7,8 @@ from http.client import HTTPConnection
 from pathlib import Path
 from typing import Optional
 
-from assent_testkit.cluster import HANG_TIMEOUT, wait_until
+from assent_testkit.timeouts import HANG_TIMEOUT
+from assent_testkit.waiting import wait_until
 
 
 class Service:

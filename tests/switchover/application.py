@@ -11,7 +11,7 @@ import threading
 from pathlib import Path
 from typing import Any, Dict, List, Tuple
 
-from assent_testkit.cluster import HANG_TIMEOUT
+from assent_testkit.timeouts import HANG_TIMEOUT
 
 _HERE = Path(__file__).resolve().parent
 _COMMANDS = {"cpp": [f"{os.environ['ASSENT_BIN']}/switchover_load"],

@@ -1,6 +1,5 @@
 """A planned switchover and the way back, under load from every client. Nothing of Assent and no
 application is restarted."""
-import json
 import os
 import time
 import unittest
@@ -13,10 +12,15 @@ import assent
 import pymysql
 from application import VARIANTS, Application, insert
 from assent.v1 import common_pb2
-from assent_testkit.cluster import HANG_TIMEOUT, wait_until
-from assent_testkit.databases.server import Mariadb, Mysql, Postgresql, Server
+from assent_testkit.databases.mariadb import Mariadb
+from assent_testkit.databases.mysql import Mysql
+from assent_testkit.databases.postgresql import Postgresql
+from assent_testkit.databases.server import Server
 from assent_testkit.deployment import Deployment
-from assent_testkit.relay import HOST, Address
+from assent_testkit.ports import HOST
+from assent_testkit.relay import Relay
+from assent_testkit.timeouts import HANG_TIMEOUT, LONG_HOLDS
+from assent_testkit.waiting import wait_until
 
 # The length of each stage of the outage. Together they outlast the retries of a single call.
 _STAGE_SECONDS = 2.5
@@ -28,20 +32,13 @@ def _url(server: Server, user: str, port: int) -> str:
 
 class Assent(Deployment):
     def __init__(self, bank: str, ledger: str) -> None:
-        self._urls = bank, ledger
         # The defaults, because they decide how long clients wait for an unavailable database.
-        super().__init__(finish_grace_ms=2000, apply_wait_ms=5000, prepare_timeout_ms=10_000)
-
-    def _agent_config(self) -> str:
-        bank, ledger = self._urls
-        return (f'agent_id = "agent"\nlisten = "{self.agent}"\nhttp_listen = ""\n'
-                f'coordinators = {json.dumps(self.coordinators)}\n'
-                f'[[resource]]\nname = "ledger"\nurl = "{ledger}"\n'
-                f'[[resource]]\nname = "bank"\nurl = "{bank}"\n' +
-                'identity = "bank"\n' * bank.startswith("mysql"))
-
-    def close(self) -> None:
-        self._cleanup.close()
+        super().__init__(profile=LONG_HOLDS, finish_grace_ms=2000, apply_wait_ms=5000,
+                         prepare_timeout_ms=10_000)
+        identity = {"identity": "bank"} if bank.startswith("mysql") else {}
+        self.agent = self.add_agent("agent", {"ledger": {"url": ledger},
+                                              "bank": {"url": bank, **identity}}).address
+        self.wait_for_resources(2)
 
 
 class Switchover(unittest.TestCase):
@@ -114,8 +111,7 @@ class Switchover(unittest.TestCase):
         self.check_books(first, second)
 
     def deploy(self, primary: Server, user: str) -> None:
-        self.address = self.enterContext(closing(Address()))
-        self.address.lead_to(primary.port)
+        self.address = self.enterContext(closing(Relay(primary.port)))
         url = _url(primary, user, self.address.port)
         self.assent = self.enterContext(closing(
             Assent(url, _url(self.ledger, user, self.ledger.port))))

@@ -9,8 +9,8 @@ from contextlib import closing, suppress
 from typing import Any, Optional
 
 import assent
-from assent_testkit.cluster import HANG_TIMEOUT
-from assent_testkit.relay import HOST
+from assent_testkit.ports import HOST
+from assent_testkit.timeouts import HANG_TIMEOUT
 from assent_testkit.wire import Refused
 from orders_cluster import OrdersCluster, metric_total
 from orders_databases import AGENT_USER, Databases

@@ -2,8 +2,9 @@
 import re
 from typing import Dict
 
-from assent_testkit.policies import LEAST_PRIVILEGE, Sections, policy, toml
-from assent_testkit.relay import HOST
+from assent_testkit.policies import LEAST_PRIVILEGE, Sections, policy
+from assent_testkit.ports import HOST
+from assent_testkit.programs import toml
 from assent_testkit.testbed import Daemon, Testbed
 from orders_databases import AGENT_USER, Databases
 
@@ -20,11 +21,6 @@ def _policy(databases: Databases) -> str:
     agents = {f"agent.agent-{name}": {"resources": [name]} for name in databases.server_of}
     services = {f"service.{name}": {"write": [name]} for name in databases.server_of}
     return policy({**others, **agents, **services})
-
-
-def _pid(server: Daemon) -> int:
-    assert server._process is not None
-    return server._process.pid
 
 
 def metric_total(server: Daemon, *patterns: str) -> float:
@@ -71,6 +67,6 @@ class OrdersCluster(Testbed):
     def pids(self) -> Dict[str, int]:
         leader = self.leader()
         followers = [node for node in self.nodes if node is not leader]
-        return {"leader": _pid(leader),
-                **{f"follower-{number}": _pid(node) for number, node in enumerate(followers, 1)},
-                **{agent.name: _pid(agent) for agent in self.agents.values()}}
+        return {"leader": leader.pid,
+                **{f"follower-{number}": node.pid for number, node in enumerate(followers, 1)},
+                **{agent.name: agent.pid for agent in self.agents.values()}}

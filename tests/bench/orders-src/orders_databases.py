@@ -4,9 +4,12 @@ from contextlib import ExitStack, closing
 from typing import Any, Dict, List
 
 import psycopg2
-from assent_testkit.cluster import HANG_TIMEOUT, wait_until
-from assent_testkit.databases.server import Mariadb, Postgresql, Server
-from assent_testkit.relay import HOST
+from assent_testkit.databases.mariadb import Mariadb
+from assent_testkit.databases.postgresql import Postgresql
+from assent_testkit.databases.server import Server
+from assent_testkit.ports import HOST
+from assent_testkit.timeouts import HANG_TIMEOUT
+from assent_testkit.waiting import wait_until
 
 AGENT_USER = "assent"
 _CONNECTIONS_MAX = 500
@@ -24,30 +27,13 @@ _TABLES = {
 }
 
 
-class _Server(Server):
-    @property
-    def pid(self) -> int:
-        assert self._process is not None
-        return self._process.pid
-
-
-class _Postgresql(Postgresql, _Server):
-    def _start(self, *options: str) -> None:
-        super()._start(f"--max_connections={_CONNECTIONS_MAX}", *options)
-
-
-class _Mariadb(Mariadb, _Server):
-    def install(self) -> List[str]:
-        return [*super().install(), f"--max-connections={_CONNECTIONS_MAX}", "--relay-log=relay",
-                "--sync-relay-log=1", "--rpl-semi-sync-slave-enabled"]
-
-
 class Databases:
     def __init__(self, cleanup: ExitStack) -> None:
-        self.postgresql = _Postgresql(cleanup)
-        self.standby = _Postgresql(cleanup, self.postgresql)
-        self.mariadb = _Mariadb(cleanup)
-        self.replica = _Mariadb(cleanup, self.mariadb)
+        self.postgresql = Postgresql(cleanup, options=[f"--max_connections={_CONNECTIONS_MAX}"])
+        self.standby = Postgresql(cleanup, self.postgresql)
+        self.mariadb = Mariadb(cleanup, options=[f"--max-connections={_CONNECTIONS_MAX}",
+                                                 "--sync-relay-log=1"])
+        self.replica = Mariadb(cleanup, self.mariadb)
         self.server_of: Dict[str, Server] = {
             "orders": self.postgresql, "stock": self.mariadb, "payments": self.postgresql}
         self._create_on_postgresql()
@@ -100,13 +86,8 @@ class Databases:
             f"GRANT {self.mariadb.agent_privileges} ON *.* TO {agent}")
 
     def _make_synchronous(self) -> None:
-        self.postgresql.run("ALTER SYSTEM SET synchronous_standby_names = 'walreceiver'",
-                            "SELECT pg_reload_conf()")
-        self.mariadb.run("SET GLOBAL rpl_semi_sync_master_wait_point = AFTER_SYNC",
-                         "SET GLOBAL rpl_semi_sync_master_timeout = 4294967295",
-                         "SET GLOBAL rpl_semi_sync_master_wait_no_slave = ON",
-                         "SET GLOBAL rpl_semi_sync_master_enabled = ON")
-        wait_until("the standby is synchronous", self.has_synchronous_standby)
+        for primary in (self.postgresql, self.mariadb):
+            primary.set_synchronous(True)
         wait_until("the replica is semi-synchronous", self.has_semi_synchronous_replica)
 
     def has_synchronous_standby(self) -> bool:

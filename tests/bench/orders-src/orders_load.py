@@ -6,7 +6,7 @@ import time
 from contextlib import AsyncExitStack
 from typing import Iterator, List, NamedTuple
 
-from assent_testkit.cluster import HANG_TIMEOUT
+from assent_testkit.timeouts import HANG_TIMEOUT
 from orders_options import Case
 
 _LENGTH = re.compile(rb"\r\nContent-Length: (\d+)\r\n", re.IGNORECASE)

@@ -8,7 +8,7 @@ from contextlib import ExitStack, suppress
 from pathlib import Path
 from typing import Dict, List
 
-from assent_testkit.cluster import wait_until
+from assent_testkit.waiting import wait_until
 from assent_testkit.wire import Http, Refused
 from orders_cluster import OrdersCluster
 from orders_databases import Databases

@@ -12,18 +12,19 @@ from contextlib import ExitStack, closing, contextmanager
 from pathlib import Path
 from typing import Any, Callable, Dict, Iterator, List, Sequence, Tuple
 
-from assent_testkit.cluster import wait_until
-from assent_testkit.databases.server import Mariadb
 from assent_testkit.outbox.cluster import OutboxCluster
 from assent_testkit.outbox.databases import BOTH, MY, PG, Database, journal_sql, start_databases
 from assent_testkit.outbox.webhook import Request, Response, Webhook
-from assent_testkit.relay import HOST
+from assent_testkit.ports import HOST
 from assent_testkit.testbed import unique
+from assent_testkit.waiting import wait_until
 from brokers import PASSWORD, USER, Kafka, RabbitMq
 
 _LOOP = str(Path(os.environ["ASSENT_BIN"]) / "assent-outbox-loop")
 _KEYS, _PAYLOAD_BYTES = 1000, 200
 _UNTIMED = 1000  # The first messages of a round, which include the time to start and to connect.
+# Tests shrink the buffer pool and the redo log. These are MariaDB's default sizes.
+_DEFAULT_SIZES = ("--innodb-buffer-pool-size=128M", "--innodb-log-file-size=96M")
 
 
 def fill(database: Database, destination: str, count: int) -> range:
@@ -65,18 +66,10 @@ def deletion_rate(database: Database, destination: str, rows: range) -> float:
     return (len(rows) - _UNTIMED) / (wait_for_deletion(database, destination, rows[-1]) - began)
 
 
-class DefaultSizedMariadb(Mariadb):
-    """Tests shrink the buffer pool and the redo log. These are MariaDB's default sizes."""
-
-    def start(self, *command: str, wrapper: Sequence[str] = ()) -> None:
-        super().start(*command, "--innodb-buffer-pool-size=128M", "--innodb-log-file-size=96M",
-                      wrapper=wrapper)
-
-
 class Bench:
     def __init__(self, cleanup: ExitStack) -> None:
         self._arrived: Dict[bytes, float] = {}
-        self._databases = start_databases(cleanup, DefaultSizedMariadb)
+        self._databases = start_databases(cleanup, _DEFAULT_SIZES)
         kafka = cleanup.enter_context(Kafka())
         kafka.create_topic("events")
         rabbitmq = cleanup.enter_context(RabbitMq())

@@ -1,14 +1,12 @@
 """The discovery of a resource's agents, and the choice among them."""
 import functools
-import os
-import signal
 import string
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
-from assent_testkit.cluster import wait_until
-from assent_testkit.deployment import Deployment, deployment
 from assent_testkit.driver import Driver, Reply
+from assent_testkit.waiting import wait_until
+from deployments import Deployment, deployment
 from driven_clients import CLIENTS
 from faulty_agents import Fault, FaultyAgents
 from scenario import BOTH, MY, PG, Scenario, insert
@@ -117,10 +115,9 @@ class SilentAgent(WithSpareAgents):
 
         for app in connected:
             commit_twice(app)
-        agent = with_spare_agents().spares["silent"].process
-        agent.send_signal(signal.SIGSTOP)
-        self.addCleanup(agent.send_signal, signal.SIGCONT)
-        os.waitpid(agent.pid, os.WUNTRACED)
+        agent = with_spare_agents().spares["silent"]
+        agent.freeze()
+        self.addCleanup(agent.thaw)
         with ThreadPoolExecutor(2 * len(clients)) as threads:
             list(threads.map(commit_twice, new + connected))
 

@@ -2,16 +2,20 @@
 import functools
 from typing import Dict
 
-from assent_testkit.deployment import Deployment, TlsDeployment, deployment
 from assent_testkit.driver import Driver
+from deployments import Deployment, TlsDeployment, deployment
 from faulty_agents import FaultyAgents
 from scenario import MY, PG, Scenario, connect_options
 
 _secure = functools.lru_cache(maxsize=None)(TlsDeployment)
 
 
+def _shop_files() -> Dict[str, str]:
+    return _secure().certificate("service", "shop")._asdict()
+
+
 def _tls_variables() -> Dict[str, str]:
-    files = {f"TLS_{key.upper()}": path for key, path in _secure().files("shop").items()}
+    files = {f"TLS_{key.upper()}": path for key, path in _shop_files().items()}
     return {"COORDINATORS": _secure().coordinators[0], "AGENTS": _secure().agent, **files}
 
 
@@ -56,7 +60,7 @@ class Environment(WithVariables):
 
     def test_tls_option_covers_agents(self) -> None:
         self.needs("one TLS option")
-        self.assert_commits(self.driver(_secure(), tls=_secure().files("shop"), agents={}))
+        self.assert_commits(self.driver(_secure(), tls=_shop_files(), agents={}))
 
 
 class BadEnvironment(WithVariables):

@@ -1,8 +1,8 @@
 """The classification of database errors."""
 from contextlib import ExitStack
 
-from assent_testkit.cluster import wait_until
-from assent_testkit.deployment import deployment
+from assent_testkit.waiting import wait_until
+from deployments import deployment
 from scenario import BOTH, MY, PG, ROWS, Scenario, connect_options, observer, run
 
 _RAISING = {

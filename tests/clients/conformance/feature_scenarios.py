@@ -3,8 +3,9 @@ import os
 import signal
 from decimal import Decimal
 
-from assent_testkit.cluster import wait_until
-from assent_testkit.deployment import LONG_MS, deployment
+from assent_testkit.timeouts import LONG_MS
+from assent_testkit.waiting import wait_until
+from deployments import deployment
 from scenario import BOTH, MY, PG, Scenario, insert, observer, run
 
 _UPDATE = "UPDATE kept SET n = n + 1"

@@ -3,9 +3,9 @@ from contextlib import closing, suppress
 from typing import List, Sequence
 
 import psycopg2
-from assent_testkit.cluster import wait_until
-from assent_testkit.deployment import deployment
 from assent_testkit.driver import Reply
+from assent_testkit.waiting import wait_until
+from deployments import deployment
 from proxies import before_commit_prepared
 from scenario import BOTH, PG, Scenario, connect, insert, observer, run
 

@@ -3,10 +3,12 @@ from contextlib import closing
 from typing import Any, Dict, Optional, Sequence, Tuple
 from urllib.parse import urlsplit
 
-from assent_testkit.cluster import shared, wait_until
-from assent_testkit.deployment import LONG_MS, Deployment, deployment
+from assent_testkit.cluster import shared
 from assent_testkit.driver import Driver
+from assent_testkit.timeouts import LONG_MS
+from assent_testkit.waiting import wait_until
 from assent_testkit.wiretap import Wiretap, cut
+from deployments import Deployment, deployment
 from scenario import BOTH, MY, PG, Scenario, insert, observer, run
 
 _SESSION_ID = {PG: "SELECT pg_backend_pid()", MY: "SELECT CONNECTION_ID()"}

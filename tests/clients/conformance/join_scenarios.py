@@ -1,9 +1,9 @@
 """A join counts whole or not at all."""
 from typing import Tuple
 
-from assent_testkit.cluster import wait_until
-from assent_testkit.deployment import deployment
 from assent_testkit.driver import Driver
+from assent_testkit.waiting import wait_until
+from deployments import deployment
 from scenario import BOTH, MY, PG, Scenario, insert, observer, run
 
 

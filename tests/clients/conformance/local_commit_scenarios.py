@@ -7,14 +7,12 @@ import time
 import uuid
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, closing, contextmanager
-from typing import Any, Iterator, List, Sequence
+from typing import Any, Iterator
 
-import pymysql
-from assent_testkit.cluster import HANG_TIMEOUT, wait_until
-from assent_testkit.databases.server import Mariadb
-from assent_testkit.deployment import LONG_MS
+from assent_testkit.databases.mariadb import Mariadb
 from assent_testkit.driver import Client, Driver, Reply
-from assent_testkit.relay import HOST
+from assent_testkit.ports import HOST
+from assent_testkit.waiting import wait_until
 from scenario import MY, POOLER, Scenario, run
 
 # The second one has no grant on assent_names.
@@ -22,27 +20,6 @@ _USERS = ("ordinary", "restricted")
 
 
 class _Server(Mariadb):
-    _command_line: Sequence[str]
-
-    def install(self) -> List[str]:
-        # The periodic flush would hide a commit that is not durable.
-        return [*super().install(), "--innodb-flush-log-at-timeout=2700",
-                "--rpl-semi-sync-master-wait-point=AFTER_SYNC",
-                f"--rpl-semi-sync-master-timeout={LONG_MS}"]
-
-    def start(self, *command: str, wrapper: Sequence[str] = ()) -> None:
-        self._command_line = [word for word in command if not word.startswith("--init-file")]
-        super().start(*command, wrapper=wrapper)
-
-    def connect(self) -> Any:
-        """Without TLS, for which PyMySQL loads the system's certificates each time."""
-        return pymysql.connect(host=HOST, port=self.port, user="privileged", database="bank",
-                               autocommit=True, read_timeout=HANG_TIMEOUT, ssl_disabled=True)
-
-    def kill_and_restart(self) -> None:
-        self.stop()
-        self.start(*self._command_line)
-
     def has_session(self, condition: str) -> bool:
         return bool(self.run(f"SELECT 1 FROM information_schema.processlist WHERE {condition}"))
 
@@ -51,7 +28,8 @@ class _Server(Mariadb):
 def _server() -> _Server:
     cleanup = ExitStack()
     atexit.register(cleanup.close)
-    server = _Server(cleanup)
+    # The periodic flush would hide a commit that is not durable.
+    server = _Server(cleanup, options=["--innodb-flush-log-at-timeout=2700"])
     server.run("CREATE TABLE assent_names (name char(32) PRIMARY KEY, gid varchar(200) NOT NULL)",
                f"CREATE USER restricted@'{HOST}'",
                f"GRANT SELECT, INSERT ON entries TO restricted@'{HOST}'")
@@ -106,7 +84,7 @@ class CrashAfterLocalCommit(_LocalCommit):
         rows = [self.begin_with_row(app) for app in apps]
         for app in apps:
             app.finish()
-        self.server.kill_and_restart()
+        self.server.crash_and_restart()
         self.assertEqual(self.server.prepared(), set())
         self.assertEqual(list(filter(self.stored, rows)), rows)
 
@@ -140,7 +118,7 @@ class LoggedLocalCommit(_LocalCommit):
             self.assertEqual(len(markers), int(self.variant == "ordinary"))
             for name, gid in markers:
                 self.assertRegex(events, rf"bank\.assent_names.*XA PREPARE X'{name.encode().hex()}")
-                self.assertIn(gid, [f"local {self.server.port} {session} {second} {started}"
+                self.assertIn(gid, [f"local {self.server.server_id} {session} {second} {started}"
                                     for second in range(began, int(time.time()) + 1)])
 
 

@@ -7,8 +7,8 @@ import time
 from contextlib import closing
 from typing import Any, Dict, List
 
-from assent_testkit.deployment import LONG_MS
 from assent_testkit.driver import Driver, Reply
+from assent_testkit.timeouts import LONG_MS
 from scenario import BOTH, MY, PG, Scenario, connect, insert, kind, observer, run
 
 _SERVERS_CANNOT_PROMOTE = bool(os.getenv("ASSENT_CONFORMANCE_NO_PROMOTION"))

@@ -3,6 +3,7 @@ import signal
 from typing import Sequence
 
 from assent_testkit import cluster
+from assent_testkit.waiting import wait_until
 from scenario import BOTH, MY, PG, Scenario, insert, observer, run, wait_for_blocked
 
 
@@ -190,4 +191,4 @@ class Callbacks(Scenario):
         called = self.add_callback(service)
         service.finish()
         caller.finish()
-        cluster.wait_until("the callback has run", called.exists)
+        wait_until("the callback has run", called.exists)

@@ -4,10 +4,11 @@ import uuid
 from functools import partial
 from typing import Any, Callable, List, Optional
 
-from assent_testkit.cluster import wait_until
-from assent_testkit.deployment import LONG_MS
 from assent_testkit.driver import Driver
-from replicated_servers import ReplicatedDeployment, frozen, replicated
+from assent_testkit.processes import frozen
+from assent_testkit.timeouts import LONG_MS
+from assent_testkit.waiting import wait_until
+from replicated_servers import ReplicatedDeployment, replicated
 from scenario import BOTH, MY, PG, POOLER, Scenario
 
 
@@ -62,7 +63,7 @@ class OwnVotes(_Replicated):
 
     def assert_needs_no_agent(self, transaction: Callable[[], str], stored: List[bool]) -> None:
         self.verify(transaction)
-        with frozen(self.servers.agent_pid()):
+        with frozen(self.servers.agent_process.pid):
             self.assertEqual(self.stored(transaction()), stored)
 
     def test_second_database_needs_no_agent(self) -> None:

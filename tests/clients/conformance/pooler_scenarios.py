@@ -3,7 +3,7 @@ from contextlib import closing
 from typing import Any, List
 
 import psycopg2
-from assent_testkit.deployment import deployment
+from deployments import deployment
 from proxies import pgbouncer, shared_pgbouncer
 from scenario import BOTH, MY, PG, Scenario, insert, observer, run
 

@@ -3,20 +3,20 @@ import atexit
 import functools
 import os
 import re
-import select
 import socket
-import socketserver
 import subprocess
-import tempfile
-import threading
-from contextlib import ExitStack, contextmanager, suppress
-from pathlib import Path
+from contextlib import ExitStack, closing, contextmanager
 from typing import Callable, Iterator
 from urllib.parse import urlsplit
 
 from assent_testkit import cluster
+from assent_testkit.ports import reserve_port
+from assent_testkit.processes import UNPRIVILEGED, unprivileged_directory
+from assent_testkit.programs import ROOT
+from assent_testkit.relay import Filter, Relay
+from assent_testkit.waiting import wait_until
 
-_FETCH_PGBOUNCER = Path(__file__).resolve().parents[2] / "support/fetch-pgbouncer"
+_FETCH_PGBOUNCER = ROOT / "tests/support/fetch-pgbouncer"
 
 
 def _server_port() -> int:
@@ -36,23 +36,18 @@ def _listens(port: int) -> bool:
 def pgbouncer(mode: str) -> Iterator[str]:
     """Yields the URL of a new PgBouncer, which uses its server sessions in rotation."""
     folder = subprocess.check_output([_FETCH_PGBOUNCER], text=True).strip()
-    with tempfile.TemporaryDirectory() as directory, socket.socket() as reserved:
-        reserved.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-        reserved.bind(("127.0.0.1", 0))
-        port, config = reserved.getsockname()[1], Path(directory, "pgbouncer.ini")
+    with ExitStack() as cleanup:
+        port, config = reserve_port(cleanup), unprivileged_directory(cleanup) / "pgbouncer.ini"
         config.write_text("\n".join((
             "[databases]", f"* = host=127.0.0.1 port={_server_port()} user=postgres",
             "[pgbouncer]", "listen_addr = 127.0.0.1", f"listen_port = {port}", "unix_socket_dir =",
             "auth_type = any", f"pool_mode = {mode}", "default_pool_size = 100",
             "server_round_robin = 1", "ignore_startup_parameters = extra_float_digits", "")))
-        for path in (config, config.parent):
-            path.chmod(0o755)
-        user = ["--reuid=nobody", "--regid=nogroup", "--clear-groups"] if os.getuid() == 0 else []
-        with subprocess.Popen(["setpriv", *user, "--pdeathsig", "KILL", f"{folder}/pgbouncer",
-                               "--quiet", str(config)],
+        config.chmod(0o644)
+        with subprocess.Popen([*UNPRIVILEGED, f"{folder}/pgbouncer", "--quiet", str(config)],
                               env={"PATH": os.defpath, "LD_LIBRARY_PATH": folder}) as process:
             try:
-                cluster.wait_until("PgBouncer listens", lambda: _listens(port))
+                wait_until("PgBouncer listens", lambda: _listens(port))
                 yield _url(port)
             finally:
                 process.kill()
@@ -70,20 +65,14 @@ def shared_pgbouncer(mode: str) -> str:
 def before_commit_prepared(action: Callable[[str], None]) -> Iterator[str]:
     """Yields the URL of a relay that calls `action` with the gid before it forwards that statement.
     If `action` raises ConnectionError, the relay closes the connection instead."""
-    class Relay(socketserver.BaseRequestHandler):
-        def handle(self) -> None:
-            with socket.create_connection(("127.0.0.1", _server_port())) as database, \
-                    suppress(ConnectionError):
-                peers = {self.request: database, database: self.request}
-                while data := (source := select.select(peers, [], [])[0][0]).recv(65536):
-                    if found := re.search(rb"COMMIT PREPARED '([^']+)'", data):
-                        action(found[1].decode())
-                    peers[source].sendall(data)
+    def forward(data: bytes, _: bool) -> bytes:
+        if found := re.search(rb"COMMIT PREPARED '([^']+)'", data):
+            action(found[1].decode())
+        return data
 
-    with socketserver.ThreadingTCPServer(("127.0.0.1", 0), Relay) as server:
-        server.daemon_threads = True
-        threading.Thread(target=server.serve_forever, args=(0.02,), daemon=True).start()
-        try:
-            yield _url(server.server_address[1])
-        finally:
-            server.shutdown()
+    class Intercepting(Relay):
+        def new_filter(self) -> Filter:
+            return forward
+
+    with closing(Intercepting(_server_port())) as relay:
+        yield _url(relay.port)

@@ -1,12 +1,10 @@
 """Finding the right coordinator."""
 import functools
-import os
-import signal
 from typing import Set
 
-from assent_testkit.cluster import wait_until
-from assent_testkit.deployment import Deployment, deployment
 from assent_testkit.driver import Driver
+from assent_testkit.waiting import wait_until
+from deployments import Deployment, deployment
 from scenario import BOTH, ROWS, Scenario, insert
 
 _REPLICATED = {"nodes": 3, "election_timeout_ms": 1500}
@@ -23,10 +21,9 @@ def commit(app: Driver, row: str) -> None:
 
 
 def freeze_leader(test: Scenario, servers: Deployment) -> None:
-    leader = servers.nodes[servers.leader()]
-    leader.send_signal(signal.SIGSTOP)
-    test.addCleanup(leader.send_signal, signal.SIGCONT)
-    os.waitpid(leader.pid, os.WUNTRACED)
+    leader = servers.leader()
+    leader.freeze()
+    test.addCleanup(leader.thaw)
 
 
 class FrozenLeader(Scenario):
@@ -73,7 +70,7 @@ class UnreachableAdvertisedAddress(Scenario):
     def test_leader_is_found_at_its_configured_address(self) -> None:
         servers = deployment(**_REPLICATED, advertised=self.variant)
         leader_last = list(servers.coordinators)
-        leader_last.append(leader_last.pop(servers.leader()))
+        leader_last.append(leader_last.pop(servers.nodes.index(servers.leader())))
         commit(self.driver(servers, coordinators=leader_last), "a")
         self.assert_kept("a", "a")
 

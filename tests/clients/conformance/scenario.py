@@ -9,8 +9,10 @@ from string import ascii_lowercase, digits
 from typing import Any, Dict, List, Optional, Sequence, Tuple
 
 from assent_testkit import cluster
-from assent_testkit.deployment import LONG_MS, Deployment, deployment, retire_special_deployments
 from assent_testkit.driver import Client, Driver, Reply
+from assent_testkit.timeouts import LONG_MS
+from assent_testkit.waiting import wait_until
+from deployments import Deployment, deployment, retire_special_deployments
 from differences import DIFFERENCES
 from driven_clients import CLIENTS
 from proxies import shared_pgbouncer
@@ -54,7 +56,7 @@ def observer(resource: str) -> Any:
 
 def wait_for_blocked(statement: str) -> None:
     """Waits until a statement with this text waits for a lock in PostgreSQL."""
-    cluster.wait_until(f"{statement} is blocked", lambda: any(statement in text for text in run(
+    wait_until(f"{statement} is blocked", lambda: any(statement in text for text in run(
         observer(PG), "SELECT query FROM pg_stat_activity WHERE wait_event_type = 'Lock'")))
 
 

@@ -1,7 +1,7 @@
 """The edges of a scope: nesting, caught errors, other threads and tasks, and hooks."""
 from typing import Any, Sequence, Tuple
 
-from assent_testkit.cluster import wait_until
+from assent_testkit.waiting import wait_until
 from scenario import BOTH, MY, PG, POOLER, Scenario, insert, kind, observer, run
 
 

@@ -1,6 +1,6 @@
 """The tag of app-held branches, and branches that the database or an agent ends."""
-from assent_testkit.cluster import wait_until
-from assent_testkit.deployment import deployment
+from assent_testkit.waiting import wait_until
+from deployments import deployment
 from scenario import BOTH, MY, PG, Scenario, insert, observer, run
 
 _IDLE_LIMIT = "idle_in_transaction_session_timeout"

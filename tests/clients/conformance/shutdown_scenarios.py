@@ -1,5 +1,5 @@
 """Closing a client. A close that must wait is given 50 ms to return wrongly."""
-from assent_testkit.deployment import LONG_MS
+from assent_testkit.timeouts import LONG_MS
 from scenario import BOTH, PG, Scenario
 
 

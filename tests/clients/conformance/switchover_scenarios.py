@@ -6,9 +6,9 @@ from typing import Any, Iterator
 import grpc
 from assent.v1 import transaction_service_pb2 as api
 from assent.v1 import transaction_service_pb2_grpc
-from assent_testkit.cluster import wait_until
-from assent_testkit.deployment import deployment
 from assent_testkit.driver import Driver
+from assent_testkit.waiting import wait_until
+from deployments import deployment
 from scenario import BOTH, MY, PG, Scenario, insert, observer, run
 
 

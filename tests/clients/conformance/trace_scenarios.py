@@ -5,8 +5,8 @@ import threading
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from typing import Any, Set, Tuple
 
-from assent_testkit.cluster import wait_until
-from assent_testkit.deployment import deployment
+from assent_testkit.waiting import wait_until
+from deployments import deployment
 from scenario import PG, Scenario
 
 

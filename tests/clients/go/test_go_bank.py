@@ -2,7 +2,7 @@
 from typing import Set
 
 from assent_testkit.books import BooksTest
-from assent_testkit.cluster import wait_until
+from assent_testkit.waiting import wait_until
 from go_programs import database_environment, running_tests
 
 
@@ -26,7 +26,7 @@ class Bank(BooksTest):
             for _ in range(2):
                 killed = self.cluster.kill_leader()
                 self.wait_for_commits()
-                self.cluster.restart(killed)
+                killed.start()
         self.compare_books(self.committed)
 
     def test_module(self) -> None:

@@ -8,7 +8,8 @@ import unittest
 from pathlib import Path
 from typing import Tuple
 
-from assent_testkit.cluster import HANG_TIMEOUT, shared
+from assent_testkit.cluster import shared
+from assent_testkit.timeouts import HANG_TIMEOUT
 from go_programs import HERE, ROOT, TOOLCHAIN, database_environment, with_go
 
 

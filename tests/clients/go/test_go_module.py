@@ -27,7 +27,8 @@ class Module(unittest.TestCase):
         servers.start()
         run_tests(package,
                   {"ASSENT_COORDINATORS": servers.coordinator, "ASSENT_AGENTS": servers.agent,
-                   "GO_TEST_METRICS": servers._metrics, "ASSENT_BIN": os.environ["ASSENT_BIN"],
+                   "GO_TEST_METRICS": servers.node.options["http_listen"],
+                   "ASSENT_BIN": os.environ["ASSENT_BIN"],
                    **{name: os.getenv(name, "") for name in ("GO_TEST_SEED", "GO_TEST_PROGRAMS")},
                    **database_environment(shared())},
                   "-test.parallel=8",  # The parallel tests only wait for timers.

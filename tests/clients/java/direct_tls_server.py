@@ -1,54 +1,35 @@
 """A front for a coordinator, whose direct connections end at a TLS server of the test."""
 import socket
-import socketserver
 import ssl
-import threading
 from contextlib import suppress
 from pathlib import Path
+
+from assent_testkit.ports import HOST
+from assent_testkit.relay import Relay
 
 _FIRST_BYTE = b"\xa5"
 
 
-def _forward(source: socket.socket, target: socket.socket) -> None:
-    with suppress(OSError):
-        while data := source.recv(1 << 16):
-            target.sendall(data)
-    with suppress(OSError):
-        target.shutdown(socket.SHUT_RDWR)
-
-
-class DirectTlsServer(socketserver.ThreadingTCPServer):
+class DirectTlsServer(Relay):
     """Passes gRPC to the coordinator. The file `report` gets "accepted" when a direct connection
     sends data, and "refused" when the client rejects the certificate."""
 
-    daemon_threads = True
-
     def __init__(self, coordinator: str, cert_file: str, key_file: str, report: Path) -> None:
-        super().__init__(("127.0.0.1", 0), socketserver.BaseRequestHandler)
-        self.address = f"127.0.0.1:{self.socket.getsockname()[1]}"
-        host, port = coordinator.split(":")
-        self._coordinator = host, int(port)
         self._report = report
         self._context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
         self._context.load_cert_chain(cert_file, key_file)
         report.touch()
-        threading.Thread(target=self.serve_forever, daemon=True).start()
+        super().__init__(int(coordinator.rpartition(":")[2]))
+        self.address = f"{HOST}:{self.port}"
 
-    def server_close(self) -> None:
-        self.shutdown()
-        super().server_close()
-
-    def finish_request(self, request: object, client_address: object) -> None:
-        assert isinstance(request, socket.socket)
-        first = request.recv(1)
-        if first == _FIRST_BYTE:
+    def serve(self, client: socket.socket) -> None:
+        with client, suppress(OSError):
+            if client.recv(1, socket.MSG_PEEK) != _FIRST_BYTE:
+                super().serve(client)
+                return
+            client.recv(1)
             with self._report.open("a", encoding="ascii") as report:
-                report.write(self._handshake(request))
-            return
-        with socket.create_connection(self._coordinator) as server:
-            server.sendall(first)
-            threading.Thread(target=_forward, args=(server, request), daemon=True).start()
-            _forward(request, server)
+                report.write(self._handshake(client))
 
     def _handshake(self, request: socket.socket) -> str:
         """Empty if the client has given up, as after its timeout."""

@@ -5,9 +5,9 @@ import tempfile
 import unittest
 from pathlib import Path
 
-from assent_testkit.cluster import HANG_TIMEOUT
 from assent_testkit.policies import tls_options
 from assent_testkit.testbed import Testbed, stored_in
+from assent_testkit.timeouts import HANG_TIMEOUT
 from java_programs import JAR, JAVA, MAVEN
 from test_java_system import addresses
 

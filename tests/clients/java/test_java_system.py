@@ -1,21 +1,24 @@
 """Starts the servers for the JUnit tests in system/, which report their own results."""
-import atexit
 import functools
 import os
 import re
-import socket
 import subprocess
 import unittest
+from contextlib import ExitStack, closing
 from pathlib import Path
 from typing import Dict, Optional
 
+from assent_testkit.certificates import Authority, Certificate
 from assent_testkit.cluster import shared
-from assent_testkit.deployment import deployment
+from assent_testkit.deployment import Deployment
 from assent_testkit.policies import certificate, policy, tls_options
+from assent_testkit.ports import reserve_address
 from assent_testkit.testbed import Testbed, stored_in
+from assent_testkit.timeouts import LONG_HOLDS
 from direct_tls_server import DirectTlsServer
 
 JUNIT = Path(__file__).with_name("junit")
+_RESERVED = ExitStack()
 
 
 def addresses(bed: Testbed) -> Dict[str, str]:
@@ -29,12 +32,12 @@ def servers() -> Dict[str, str]:
     if "ASSENT_TEST_MYSQL" in os.environ:
         coordinator, agent = shared().coordinators, shared().agents
     else:
-        collector = socket.socket()  # Tracing needs an address. This one refuses connections.
-        atexit.register(collector.close)
-        collector.bind(("127.0.0.1", 0))
-        own = deployment(finish_grace_ms=2000,
-                         otlp_endpoint=f"http://127.0.0.1:{collector.getsockname()[1]}")
-        coordinator, agent = own.coordinators[0], own.agent
+        resources = shared().resources("java")
+        # Tracing needs an address. This one refuses connections.
+        own = Deployment(profile=LONG_HOLDS, finish_grace_ms=2000,
+                         otlp_endpoint=f"http://{reserve_address(_RESERVED)}")
+        coordinator, agent = own.coordinators[0], own.add_agent("agent", resources).address
+        own.wait_for_resources(2)
     return {"COORDINATOR": coordinator, "AGENT": agent, "POSTGRESQL_URL": shared().postgresql,
             "MARIADB_URL": "{}://{user}@{host}:{port}/{database}".format(
                 os.environ.get("ASSENT_JAVA_CONNECTOR", "mariadb"), **shared().mariadb)}
@@ -42,19 +45,16 @@ def servers() -> Dict[str, str]:
 
 def direct_tls_servers(bed: Testbed) -> Dict[str, str]:
     """For each kind of certificate: the address of a server, and the file with its report."""
-    authority, other = Path(certificate("node1").ca_file).parent, bed.directory / "other-ca"
-    for arguments in (("init", other), ("node", other, "node1", "--host", "127.0.0.1"),
-                      ("node", authority, "elsewhere", "--host", "elsewhere.example")):
-        subprocess.check_output(
-            [f"{os.environ['ASSENT_BIN']}/assentctl", "certs", *map(str, arguments)],
-            env={"PATH": os.defpath})
+    own = Authority(Path(certificate("node1").ca_file).parent)
+    other = Authority(bed.directory / "other-ca")
     variables = {}
-    for kind, files in (("RIGHT", Path(certificate("node1").cert_file)),
-                        ("OTHER_CA", other / "node1.pem"),
-                        ("OTHER_NAME", authority / "elsewhere.pem")):
+    for kind, files in (
+            ("RIGHT", Certificate(*tls_options("node1").values())),
+            ("OTHER_CA", other.issue("node", "node1", "--host", "127.0.0.1")),
+            ("OTHER_NAME", own.issue("node", "elsewhere", "--host", "elsewhere.example"))):
         report = bed.directory / f"{kind}.report"
-        server = bed.enter_context(DirectTlsServer(
-            bed.addresses[0], str(files), str(files.with_suffix(".key")), report))
+        server = bed.enter_context(closing(DirectTlsServer(
+            bed.addresses[0], files.cert_file, files.key_file, report)))
         variables[f"DIRECT_{kind}"] = f"{server.address},{report}"
     return variables
 

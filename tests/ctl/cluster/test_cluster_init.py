@@ -9,7 +9,7 @@ import unittest
 from pathlib import Path
 from typing import Any, Dict
 
-from assent_testkit.policies import BIN, ENVIRONMENT
+from assent_testkit.programs import BIN, ENVIRONMENT
 
 INVENTORY = """
 cluster = "shop"

@@ -4,11 +4,12 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing, contextmanager
 from typing import Any, Callable, Iterator, List, Optional
 
-from assent_testkit.cluster import HANG_TIMEOUT, wait_until
 from assent_testkit.outbox.cluster import OutboxCluster
 from assent_testkit.outbox.databases import BOTH, MY, PG, journal_sql, shared_databases
 from assent_testkit.outbox.receivers import Arrival, note
 from assent_testkit.testbed import unique
+from assent_testkit.timeouts import HANG_TIMEOUT
+from assent_testkit.waiting import wait_until
 
 
 def other(resource: str) -> str:

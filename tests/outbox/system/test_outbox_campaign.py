@@ -15,11 +15,12 @@ from collections import Counter
 from contextlib import ExitStack
 from typing import Dict, List
 
-from assent_testkit.cluster import HANG_TIMEOUT, wait_until
-from assent_testkit.databases.server import Mysql
+from assent_testkit.databases.mysql import Mysql
 from assent_testkit.outbox.cluster import OutboxCluster, service_of
 from assent_testkit.outbox.databases import Database, start_databases
 from assent_testkit.outbox.receivers import Arrival
+from assent_testkit.timeouts import HANG_TIMEOUT
+from assent_testkit.waiting import wait_until
 from outbox_faults import Fault, draw_faults
 from outbox_load import LOCK_SECONDS, Load
 from outbox_subscriptions import subscribe

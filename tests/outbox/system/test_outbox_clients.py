@@ -6,10 +6,10 @@ from functools import partial
 from typing import Any, Dict, List
 
 from assent_testkit.driver import Client, Driver
-from assent_testkit.outbox.cluster import LONG_MS
 from assent_testkit.outbox.databases import BOTH, MY, PG, journal_sql
-from assent_testkit.relay import HOST
-from assent_testkit.wire import ROOT
+from assent_testkit.ports import HOST
+from assent_testkit.programs import ROOT
+from assent_testkit.timeouts import LONG_MS
 from outbox_case import SharedClusterCase, other
 
 _SOURCES = os.getenv("ASSENT_RELEASED_SOURCES") or str(ROOT)

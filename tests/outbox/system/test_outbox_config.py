@@ -3,12 +3,13 @@ import os
 import subprocess
 import tempfile
 import unittest
+from contextlib import ExitStack
 from pathlib import Path
 from typing import Any, Dict
 
-from assent_testkit.cluster import HANG_TIMEOUT
-from assent_testkit.policies import BIN, ENVIRONMENT, toml
-from assent_testkit.relay import HOST, reserve_port
+from assent_testkit.ports import HOST, reserve_port
+from assent_testkit.programs import BIN, ENVIRONMENT, toml
+from assent_testkit.timeouts import HANG_TIMEOUT
 
 _SECRET = "whsec_" + "A" * 44
 
@@ -16,7 +17,7 @@ _SECRET = "whsec_" + "A" * 44
 class Config(unittest.TestCase):
     def setUp(self) -> None:
         self.directory = Path(self.enterContext(tempfile.TemporaryDirectory()))
-        self.port = self.enterContext(reserve_port()).getsockname()[1]
+        self.port = reserve_port(self.enterContext(ExitStack()))
         self.address = f"{HOST}:{self.port}"  # Nothing listens there.
 
     def table(self, table: str, **changes: Any) -> str:

@@ -4,11 +4,11 @@ from concurrent.futures import ThreadPoolExecutor
 from functools import partial
 from typing import Dict, List
 
-from assent_testkit.cluster import wait_until
 from assent_testkit.outbox.cluster import OutboxCluster, service_of
 from assent_testkit.outbox.databases import BOTH, MY, PG, journal_sql, shared_databases
 from assent_testkit.outbox.receivers import note
 from assent_testkit.testbed import Daemon, unique
+from assent_testkit.waiting import wait_until
 from assent_testkit.wiretap import Wiretap
 from outbox_case import OutboxCase
 

@@ -4,9 +4,9 @@ import json
 import signal
 from typing import Any, Dict, Optional
 
-from assent_testkit.cluster import wait_until
 from assent_testkit.outbox.databases import BOTH, DRIVER_ERRORS
 from assent_testkit.testbed import unique
+from assent_testkit.waiting import wait_until
 from outbox_case import SharedClusterCase
 
 

@@ -3,12 +3,12 @@ from typing import Set
 
 import assent
 from assent._transport.routes import group_of
-from assent_testkit.cluster import wait_until
 from assent_testkit.outbox.cluster import OutboxCluster, service_of
 from assent_testkit.outbox.databases import BOTH, MY, PG, journal_sql, shared_databases
 from assent_testkit.outbox.receivers import note
 from assent_testkit.policies import policy
 from assent_testkit.testbed import unique
+from assent_testkit.waiting import wait_until
 from outbox_case import OutboxCase
 
 _POLICY = policy({

@@ -1,10 +1,10 @@
 """What assent_publish accepts, and what then arrives."""
 import assent
-from assent_testkit.cluster import wait_until
 from assent_testkit.outbox.cluster import OutboxCluster, service_of
 from assent_testkit.outbox.databases import BOTH, DRIVER_ERRORS, PG, journal_sql
 from assent_testkit.outbox.receivers import note
 from assent_testkit.testbed import unique
+from assent_testkit.waiting import wait_until
 from outbox_case import SharedClusterCase
 
 _SMALL = 200

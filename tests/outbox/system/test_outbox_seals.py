@@ -3,10 +3,10 @@ from functools import partial
 from typing import Any, Callable, Dict, List, Tuple
 
 import assent
-from assent_testkit.cluster import wait_until
 from assent_testkit.outbox.cluster import OutboxCluster
 from assent_testkit.outbox.databases import BOTH, MY, PG, journal_sql, shared_databases
 from assent_testkit.testbed import unique
+from assent_testkit.waiting import wait_until
 from outbox_case import OutboxCase, SharedClusterCase, other
 
 

@@ -1,8 +1,8 @@
 """A second agent's relay takes over from one that dies."""
-from assent_testkit.cluster import wait_until
 from assent_testkit.outbox.cluster import OutboxCluster
 from assent_testkit.outbox.databases import BOTH, shared_databases
 from assent_testkit.testbed import unique
+from assent_testkit.waiting import wait_until
 from outbox_case import OutboxCase
 
 

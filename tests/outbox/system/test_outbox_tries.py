@@ -4,11 +4,12 @@ from functools import partial
 from typing import Any, Dict, List, Set, Tuple
 
 import assent
-from assent_testkit.cluster import HANG_TIMEOUT, wait_until
 from assent_testkit.outbox.cluster import OutboxCluster, service_of
 from assent_testkit.outbox.databases import BOTH, journal_sql
 from assent_testkit.outbox.receivers import note
 from assent_testkit.testbed import unique
+from assent_testkit.timeouts import HANG_TIMEOUT
+from assent_testkit.waiting import wait_until
 from outbox_case import SharedClusterCase, other
 
 TRY = "TRY reserve(%s)"

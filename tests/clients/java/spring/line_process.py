@@ -5,7 +5,7 @@ import threading
 from contextlib import ExitStack
 from typing import Any, List
 
-from assent_testkit.cluster import HANG_TIMEOUT
+from assent_testkit.timeouts import HANG_TIMEOUT
 
 
 class LineProcess:

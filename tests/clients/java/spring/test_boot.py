@@ -6,7 +6,8 @@ from contextlib import ExitStack
 from pathlib import Path
 from xml.etree import ElementTree
 
-from assent_testkit.cluster import shared, wait_until
+from assent_testkit.cluster import shared
+from assent_testkit.waiting import wait_until
 from java_programs import JAVA, MAVEN, example, imports
 from jvm import environment
 from line_process import LineProcess

@@ -8,7 +8,8 @@ from pathlib import Path
 from typing import Any, Callable, List, Set, Tuple
 
 from assent_testkit.books import BooksTest
-from assent_testkit.cluster import PREPARED_BRANCHES, wait_until
+from assent_testkit.cluster import PREPARED_BRANCHES
+from assent_testkit.waiting import wait_until
 from jvm import environment, java
 from line_process import LineProcess
 from stacks import STACKS

@@ -6,7 +6,9 @@ from contextlib import closing
 from dataclasses import dataclass, field
 from typing import Dict, Optional
 
-from assent_testkit.cluster import HANG_TIMEOUT, shared, wait_until
+from assent_testkit.cluster import shared
+from assent_testkit.timeouts import HANG_TIMEOUT
+from assent_testkit.waiting import wait_until
 from jvm import BITRONIX, environment, java
 from stacks import StackTest
 

@@ -1,4 +1,4 @@
-// The tests that run under tests/clients/with-mysql.
+// The tests that run under with-cluster --mysql.
 import '../system/guards.mjs';
 import '../system/hygiene.mjs';
 import '../system/joins.mjs';

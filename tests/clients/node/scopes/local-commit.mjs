@@ -1,4 +1,4 @@
-// Local commits on the MariaDB of tests/clients/with-binlog.
+// Local commits on the MariaDB of with-cluster --unserved-mariadb.
 import assert from 'node:assert/strict';
 import mysql from 'mysql2/promise';
 import {withDrizzle, withKnex, withKysely, withSequelize, withTypeorm} from '../frameworks/models.mjs';

@@ -1,13 +1,14 @@
-// A coordinator and an agent that a test may kill. They are another cluster on the databases of with-cluster.mjs.
+// A coordinator and an agent that a test may kill. They are another cluster on the databases of with-cluster.
 import {execFileSync, spawn} from 'node:child_process';
 import {randomUUID} from 'node:crypto';
 import {once} from 'node:events';
 import {mkdirSync, mkdtempSync, rmSync, writeFileSync} from 'node:fs';
 import {tmpdir} from 'node:os';
 import {unreachable} from '../servers.mjs';
-import {Client, HANG_TIMEOUT_MS, MARIADB_URL, OPTIONS, POSTGRESQL_URL, waitUntil} from './fixture.mjs';
+import {Client, MARIADB_URL, OPTIONS, POSTGRESQL_URL, waitUntil} from './fixture.mjs';
 
 const env = {PATH: process.env.PATH};  // A server would take ASSENT_ variables for options.
+const PROFILE = JSON.parse(process.env.TIMEOUT_PROFILE);
 
 /** @type {(settings: object) => string} */
 export const toml = (settings) =>
@@ -24,8 +25,9 @@ export function server(program, config) {
   const directory = mkdtempSync(`${tmpdir()}/assent-node-`);
   const command = [`${process.env.PROGRAMS}/${program}`, '--config', `${directory}/config.toml`];
   mkdirSync(`${directory}/data`);
-  writeFileSync(command[2],
-    toml({data_dir: `${directory}/data`, log_level: 'error', finish_grace_ms: 15_000}) + config);
+  const defaults = Object.entries({data_dir: `${directory}/data`, log_level: 'error', ...PROFILE[program]})
+    .filter(([key]) => !new RegExp(`^${key} =`, 'm').test(config));
+  writeFileSync(command[2], toml(Object.fromEntries(defaults)) + config);
   if (program === 'assentd') execFileSync(command[0], [...command.slice(1), '--bootstrap'], {env});
   let child, exited;
   return {
@@ -46,10 +48,8 @@ export function server(program, config) {
 export async function deploy(t, clientOptions = {}, coordinatorSettings = {}, postgresUrl = POSTGRESQL_URL) {
   const ports = await Promise.all([1, 2, 3].map(unreachable));  // A server can still bind them.
   const [listen, page, agentListen] = ports.map(({endpoint}) => endpoint);
-  const leader = server('assentd', toml({
-    cluster: `c${randomUUID().slice(0, 8)}`, listen, http_listen: page, link_silence_max_ms: HANG_TIMEOUT_MS,
-    prepare_timeout_ms: HANG_TIMEOUT_MS, apply_wait_ms: HANG_TIMEOUT_MS, ...coordinatorSettings,
-  }));
+  const leader = server('assentd',
+    toml({cluster: `c${randomUUID().slice(0, 8)}`, listen, http_listen: page, ...coordinatorSettings}));
   const agent = server('assent-agent',
     toml({agent_id: 'agent', listen: agentListen, http_listen: '', coordinators: [listen]}) +
     resource(postgresUrl, {name: 'bank_pg', kind: 'postgresql'}) +

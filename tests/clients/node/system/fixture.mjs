@@ -1,4 +1,4 @@
-// A client and a table `items` in both databases of with-cluster.mjs.
+// A client and a table `items` in both databases of tests/support/with-cluster.
 import assert from 'node:assert/strict';
 import {after, test as nodeTest} from 'node:test';
 import {setTimeout as sleep} from 'node:timers/promises';

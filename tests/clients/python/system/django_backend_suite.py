@@ -13,7 +13,8 @@ from unittest import mock
 import assent
 import django_setup
 from assent_testkit.clients import PATIENCE
-from assent_testkit.cluster import HANG_TIMEOUT, wait_until
+from assent_testkit.timeouts import HANG_TIMEOUT
+from assent_testkit.waiting import wait_until
 from assent_testkit.wiretap import Wiretap, cut
 from django.core.exceptions import ImproperlyConfigured
 from django.core.handlers.asgi import ASGIHandler

@@ -20,7 +20,8 @@ from wsgiref.simple_server import WSGIRequestHandler, make_server
 
 import assent
 import django_setup
-from assent_testkit.cluster import HANG_TIMEOUT, wait_until
+from assent_testkit.timeouts import HANG_TIMEOUT
+from assent_testkit.waiting import wait_until
 from django.core.handlers.wsgi import WSGIHandler
 from django.db import IntegrityError, connections, transaction
 from django.http import Http404, HttpResponse, JsonResponse

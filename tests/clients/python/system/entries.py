@@ -8,7 +8,8 @@ from pathlib import Path
 from typing import Any, List
 
 from assent_testkit.clients import blocking_client
-from assent_testkit.cluster import PREPARED_BRANCHES, Cluster, shared, wait_until
+from assent_testkit.cluster import PREPARED_BRANCHES, Cluster, shared
+from assent_testkit.waiting import wait_until
 
 SESSION_ID = {"bank_pg": "SELECT pg_backend_pid()", "bank_my": "SELECT CONNECTION_ID()"}
 

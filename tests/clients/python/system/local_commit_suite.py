@@ -1,4 +1,4 @@
-"""Every way to commit a local transaction, on the MariaDB of tests/clients/with-binlog.
+"""Every way to commit a local transaction, on a MariaDB that no agent serves.
 test_django_processes.py runs it."""
 import asyncio
 import os
@@ -16,7 +16,8 @@ import pymysql
 import pytest
 import sqlalchemy as sa
 from assent._drivers import local
-from assent_testkit.cluster import HANG_TIMEOUT, wait_until
+from assent_testkit.timeouts import HANG_TIMEOUT
+from assent_testkit.waiting import wait_until
 from assent_testkit.wiretap import Wiretap
 from django.db import connection as django_connection
 from entries import execute, insert, require

@@ -10,8 +10,8 @@ from assent._transport.agents import Agents
 from assent._transport.coordinators import Coordinators
 from assent.v1 import transaction_service_pb2 as api
 from assent_testkit.clients import PATIENCE
-from assent_testkit.cluster import wait_until
 from assent_testkit.solo import solo
+from assent_testkit.waiting import wait_until
 from assent_testkit.wiretap import Wiretap
 from entries import EntriesTest, execute
 

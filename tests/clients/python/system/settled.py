@@ -4,7 +4,9 @@ from typing import Any
 import grpc
 
 from assent.v1 import admin_service_pb2 as admin
-from assent_testkit.cluster import HANG_TIMEOUT, Cluster, wait_until
+from assent_testkit.cluster import Cluster
+from assent_testkit.timeouts import HANG_TIMEOUT
+from assent_testkit.waiting import wait_until
 
 
 def _status(address: str) -> Any:

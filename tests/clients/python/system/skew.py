@@ -4,7 +4,8 @@ import threading
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any, Callable, List
 
-from assent_testkit.cluster import HANG_TIMEOUT, wait_until
+from assent_testkit.timeouts import HANG_TIMEOUT
+from assent_testkit.waiting import wait_until
 from entries import EntriesTest, execute, insert
 
 RESOURCES = ("bank_pg", "bank_my")

@@ -10,7 +10,8 @@ from typing import Any, Callable, Dict, List
 import assent
 from assent_testkit.books import ACCOUNTS, BooksTest
 from assent_testkit.clients import async_client, blocking_client
-from assent_testkit.cluster import HANG_TIMEOUT, wait_until
+from assent_testkit.timeouts import HANG_TIMEOUT
+from assent_testkit.waiting import wait_until
 from settled import wait_until_settled
 
 # What is written into each database beside the balance: one line for each transfer.
@@ -130,9 +131,9 @@ class Bank(BooksTest):
         try:
             for _ in range(2):
                 self.wait_for_each_way()
-                command = self.cluster.kill_leader()
+                killed = self.cluster.kill_leader()
                 self.wait_for_each_way()
-                self.cluster.restart(command)
+                killed.start()
             self.wait_for_each_way()
         finally:
             self.over.set()

@@ -19,7 +19,8 @@ class DatabaseWrapper({mixin}base.DatabaseWrapper):
 """
 # The program calls nothing of assent.django, so only the import can have installed the guard.
 ESCAPING_WRITE = """
-import assent, cluster, connect, django_setup, entries
+import assent, django_setup, entries
+from assent_testkit import clients, cluster
 from django.db import connections
 
 def configure(engines):
@@ -27,7 +28,7 @@ def configure(engines):
         default=django_setup.database("postgresql", engines)))
 
 {setup}
-with connect.blocking_client(cluster.shared()) as client:
+with clients.blocking_client(cluster.shared()) as client:
     try:
         with client.transaction():
             entries.execute(connections["default"], entries.insert("escaped"))

@@ -15,7 +15,9 @@ import assent
 import assent.django
 import django.conf
 from assent_testkit.clients import PATIENCE
-from assent_testkit.cluster import HANG_TIMEOUT, shared, wait_until
+from assent_testkit.cluster import shared
+from assent_testkit.timeouts import HANG_TIMEOUT
+from assent_testkit.waiting import wait_until
 from django.db import DatabaseError, IntegrityError, connections, models, transaction
 from django.http import HttpResponse, StreamingHttpResponse
 from django.test import AsyncClient, Client

@@ -1,9 +1,10 @@
 """Runs the suites that need Django settings of their own, each in a process."""
 import subprocess
 import sys
+from contextlib import ExitStack
 from pathlib import Path
 
-from assent_testkit.cluster import shared
+from assent_testkit.cluster import shared, unserved_mariadb
 
 HERE = Path(__file__).parent
 WITHOUT_MIDDLEWARE = """
@@ -32,8 +33,8 @@ assert not sys.modules["assent._branch.patching"]._wrapped
 """
 
 
-def run(*arguments: str, wrapper: str = "env", **variables: str) -> None:
-    ran = subprocess.run([wrapper, sys.executable, *arguments, "--confcutdir=.."], text=True,
+def run(*arguments: str, **variables: str) -> None:
+    ran = subprocess.run([sys.executable, *arguments, "--confcutdir=.."], text=True,
                          timeout=600, cwd=HERE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
                          env={**shared().child_environment(), **variables})
     assert ran.returncode == 0, ran.stdout
@@ -48,7 +49,8 @@ def test_backends_on_the_other_drivers() -> None:
 
 
 def test_local_commits_with_a_binary_log() -> None:
-    run("-m", "pytest", "-x", "local_commit_suite.py", wrapper="../../with-binlog")
+    with ExitStack() as cleanup:
+        run("-m", "pytest", "-x", "local_commit_suite.py", MARIADB_URL=unserved_mariadb(cleanup))
 
 
 def test_atomic_requests_without_the_middleware_are_refused() -> None:

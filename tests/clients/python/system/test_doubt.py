@@ -5,7 +5,8 @@ from dataclasses import replace
 
 import assent
 from assent_testkit.clients import PATIENCE
-from assent_testkit.cluster import shared, wait_until
+from assent_testkit.cluster import shared
+from assent_testkit.waiting import wait_until
 from settled import wait_until_settled
 
 
@@ -22,14 +23,14 @@ class Doubt(unittest.TestCase):
                         cursor.execute("UPDATE accounts SET balance = 0")
                     with my.cursor() as cursor:
                         cursor.execute("UPDATE accounts SET balance = 0")
-                    commands = cluster.kill_coordinators()
+                    killed = cluster.kill_coordinators()
             self.assertFalse(my.open)
             with pg.cursor() as cursor:  # The next one may use it.
                 cursor.execute("SELECT count(*) FROM accounts WHERE balance = 0")
                 self.assertEqual(cursor.fetchone(), (0,))
             pg.close()
-            for command in commands:
-                cluster.restart(command)
+            for node in killed:
+                node.start()
         with assent.Client(cluster.coordinators) as another:
             self.assertIs(another.resolve(raised.exception.gtrid).outcome, assent.Outcome.ABORTED)
         wait_until("no prepared branch is left", cluster.nothing_is_prepared)

@@ -3,7 +3,7 @@ import asyncio
 
 import assent
 from assent_testkit.clients import async_client
-from assent_testkit.cluster import HANG_TIMEOUT
+from assent_testkit.timeouts import HANG_TIMEOUT
 from entries import EntriesTest, execute, insert
 
 COUNT = "SELECT count(*) FROM entries"

@@ -4,7 +4,7 @@ import sys
 import threading
 from pathlib import Path
 
-from assent_testkit.cluster import HANG_TIMEOUT
+from assent_testkit.timeouts import HANG_TIMEOUT
 from entries import EntriesTest
 from settled import wait_until_settled
 
@@ -31,5 +31,5 @@ class Gevent(EntriesTest):
         print(file=self.worker.stdin, flush=True)
         self.assertEqual(self.worker.stdout.readline(), "12\n")
         self.addCleanup(wait_until_settled, self.cluster)
-        self.addCleanup(self.cluster.restart, self.cluster.kill_leader())
+        self.addCleanup(self.cluster.kill_leader().start)
         self.finish()

@@ -6,7 +6,8 @@ from contextlib import suppress
 from typing import Any, Callable, List
 
 import assent
-from assent_testkit.cluster import HANG_TIMEOUT, wait_until
+from assent_testkit.timeouts import HANG_TIMEOUT
+from assent_testkit.waiting import wait_until
 from entries import EntriesTest, execute, insert, require
 
 DUPLICATE = insert("a")

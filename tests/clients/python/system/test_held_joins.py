@@ -21,13 +21,14 @@ import test_django
 from alchemy_setup import post
 from assent._compat.sqlalchemy.registered import _resources as registered_engines
 from assent_testkit.clients import PATIENCE
-from assent_testkit.cluster import HANG_TIMEOUT, wait_until
+from assent_testkit.databases.log_receiver import synchronous_receiver
+from assent_testkit.timeouts import HANG_TIMEOUT
+from assent_testkit.waiting import wait_until
 from django.db import InterfaceError, close_old_connections, connections
 from django.db.utils import load_backend
 from entries import SESSION_ID, execute, insert, require
 from metered import TWO_PHASES, WRITE, MeteredTest
 from sqlalchemy.orm import Session
-from standby import synchronous_standby
 
 PG, MY = RESOURCES = "bank_pg", "bank_my"
 ALIASES = {PG: "default", MY: "stock"}
@@ -161,7 +162,7 @@ class Shared:
             self.assert_kept("a b c", "a b c")
 
         def test_steady_state_with_a_synchronous_standby(self) -> None:
-            with synchronous_standby():
+            with synchronous_receiver(self.cluster.postgresql):
                 self.reach_own_votes(lambda: self.commit(PG), JOIN)
                 with self.costs(JOIN, self.join_trips[PG], decisions=1):
                     self.commit(PG)

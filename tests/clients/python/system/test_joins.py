@@ -7,7 +7,7 @@ from typing import Any
 
 import assent
 from assent_testkit.clients import PATIENCE
-from assent_testkit.cluster import HANG_TIMEOUT
+from assent_testkit.timeouts import HANG_TIMEOUT
 from entries import EntriesTest, execute, insert
 
 

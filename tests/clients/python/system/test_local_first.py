@@ -2,11 +2,10 @@
 that an integration adds with Unit.use."""
 import asyncio
 import functools
-import os
 from contextlib import closing, suppress
 from dataclasses import replace
 from typing import Any, Callable, Iterator, List, Tuple
-from unittest import mock, skipIf
+from unittest import mock
 from urllib.parse import urlparse
 
 import assent
@@ -154,7 +153,6 @@ class Promotion(LocalTest):
                 tx.headers()
         self.assert_kept("", "")
 
-    @skipIf("ASSENT_TEST_MYSQL" in os.environ, "that cluster has no accounts")
     def test_manual(self) -> None:
         client = functools.partial(assent.Client, self.cluster.coordinators,
                                    agents=self.cluster.agents, patience=PATIENCE)

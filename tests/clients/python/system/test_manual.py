@@ -10,7 +10,7 @@ from typing import List
 from urllib.parse import urlparse
 
 from assent_testkit.clients import await_snapshots
-from assent_testkit.cluster import Cluster, shared, wait_until
+from assent_testkit.cluster import Cluster, shared
 
 ROOT = Path(__file__).parents[4]
 
@@ -50,7 +50,7 @@ class Manual(unittest.TestCase):
 
     def test_readme(self) -> None:
         before = self.cluster.balances()
-        leader = wait_until("a coordinator leads", self.cluster.leader)
+        leader = self.cluster.members.leader().address
         ran = subprocess.run(
             [sys.executable, "-", leader, *self.cluster.agents.split(",")], text=True, check=True,
             input=programs("README.md")[0], stdout=subprocess.PIPE,

@@ -20,8 +20,8 @@ import pymysql
 import sqlalchemy as sa
 import test_django
 from assent._compat.sqlalchemy.registered import _resources as registered_engines
-from assent_testkit.cluster import HANG_TIMEOUT
 from assent_testkit.solo import AGENT, COORDINATOR
+from assent_testkit.timeouts import HANG_TIMEOUT
 from assent_testkit.wiretap import cut
 from django.db import connections, transaction
 from entries import execute, insert, require

@@ -7,7 +7,7 @@ from tempfile import TemporaryDirectory
 from typing import Dict
 
 import assent
-from assent_testkit.cluster import HANG_TIMEOUT
+from assent_testkit.timeouts import HANG_TIMEOUT
 from entries import EntriesTest, execute
 
 SERVICE = """

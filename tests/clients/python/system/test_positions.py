@@ -11,10 +11,10 @@ from unittest import mock
 import assent
 import psycopg2
 import pymysql
-from assent_testkit.cluster import wait_until
+from assent_testkit.databases.log_receiver import synchronous_receiver
+from assent_testkit.waiting import wait_until
 from entries import execute, require
 from metered import TWO_PHASES, WRITE, MeteredTest
-from standby import synchronous_standby
 from test_held_joins import PROMOTED, running_loop
 
 WAITING = ("SELECT pid FROM pg_stat_activity WHERE wait_event = 'SyncRep' AND "
@@ -57,7 +57,7 @@ class SynchronousStandby(Votes):
     @classmethod
     def setUpClass(cls) -> None:
         super().setUpClass()
-        standby = synchronous_standby()
+        standby = synchronous_receiver(cls.cluster.postgresql)
         cls.receiver = standby.__enter__()
         cls.addClassCleanup(standby.__exit__, None, None, None)
 

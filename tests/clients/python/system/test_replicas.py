@@ -8,9 +8,9 @@ from typing import Any, List
 import sqlalchemy as sa
 from alchemy_setup import Order, SessionsTest, Stock
 from assent.sqlalchemy import session_class
+from assent_testkit.databases.postgresql import Postgresql
 from entries import execute, insert
 from sqlalchemy import orm
-from standby import standby
 
 DJANGO = """
 import sys, django_setup
@@ -31,7 +31,7 @@ def work(value, aliases):
 urlpatterns = [path("", lambda _: work("request", ["stock", "default"]))]
 databases = {alias: django_setup.database(vendor, "assent.django.backends", ATOMIC_REQUESTS=True)
              for alias, vendor in (("default", "postgresql"), ("stock", "mysql"))}
-databases["replica"] = {**databases["default"], "HOST": sys.argv[1], "ASSENT_RESOURCE": None}
+databases["replica"] = {**databases["default"], "PORT": sys.argv[1], "ASSENT_RESOURCE": None}
 Entry = django_setup.configure(__name__, ASSENT=django_setup.servers(), DATABASES=databases,
                                DATABASE_ROUTERS=[Router()], MIDDLEWARE=["assent.django.Middleware"])
 import assent.django
@@ -42,7 +42,7 @@ Client().post("/")
 
 
 class Replicas(SessionsTest):
-    directory: str
+    port: int
 
     @classmethod
     def setUpClass(cls) -> None:
@@ -50,17 +50,19 @@ class Replicas(SessionsTest):
         execute(cls.pg, f"DELETE FROM entries; {insert('old')}")
         stack = ExitStack()
         cls.addClassCleanup(stack.close)
-        cls.directory = stack.enter_context(standby())
+        standby = Postgresql(stack, cls.cluster.postgresql_server)
+        standby.run("SELECT pg_wal_replay_pause()")  # It keeps the rows that exist now.
+        cls.port = standby.port
 
     def test_router_of_django(self) -> None:
         promoted = subprocess.check_output(
-            [sys.executable, "-c", DJANGO, self.directory], text=True, timeout=600,
+            [sys.executable, "-c", DJANGO, str(self.port)], text=True, timeout=600,
             cwd=Path(__file__).parent, env=self.cluster.child_environment())
         self.assertEqual(promoted.split(), ["False", "True", "True"])
         self.assert_kept("block-old local-old request-old", "block-old request-old")
 
     def test_session_that_routes_reads(self) -> None:
-        replica = sa.create_engine(self.url("psycopg"), connect_args={"host": self.directory})
+        replica = sa.create_engine(self.url("psycopg"), connect_args={"port": self.port})
         self.addCleanup(replica.dispose)
         binds = {Order: self.engine("psycopg"), Stock: self.engine("pymysql")}
 
@@ -81,7 +83,7 @@ class Replicas(SessionsTest):
         self.assert_kept("block-old global-old local-old", "block-old global-old")
 
     def test_standby_as_a_member_is_local_or_refused(self) -> None:
-        member = self.engine("psycopg", connect_args={"host": self.directory})
+        member = self.engine("psycopg", connect_args={"port": self.port})
         sessions = orm.sessionmaker(class_=session_class(self.client),
                                     binds={Order: member, Stock: self.engine("pymysql")})
         with sessions.begin() as session:

@@ -8,8 +8,9 @@ from unittest import mock
 import assent
 import psycopg2
 import pymysql
-from assent_testkit.cluster import HANG_TIMEOUT, wait_until
 from assent_testkit.solo import COORDINATOR
+from assent_testkit.timeouts import HANG_TIMEOUT
+from assent_testkit.waiting import wait_until
 from entries import execute, insert, require
 from metered import TWO_PHASES, WRITE, MeteredTest
 

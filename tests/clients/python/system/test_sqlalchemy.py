@@ -12,7 +12,7 @@ import assent.sqlalchemy
 import sqlalchemy as sa
 from assent._compat.sqlalchemy.registered import _resources as registered_engines
 from assent_testkit.clients import async_client
-from assent_testkit.cluster import HANG_TIMEOUT
+from assent_testkit.timeouts import HANG_TIMEOUT
 from entries import SESSION_ID, EntriesTest, execute, insert, require, sample, wait_for_checkins
 from skew import READ, RESOURCES, SERIALIZABLE, count_claims
 from sqlalchemy.ext.asyncio import AsyncSession, create_async_engine

@@ -16,7 +16,8 @@ from assent._transport import direct, encryption
 from assent._transport.coordinators import Coordinators
 from assent._transport.frames import Connection
 from assent_testkit.clients import PATIENCE
-from assent_testkit.cluster import HANG_TIMEOUT, shared
+from assent_testkit.cluster import shared
+from assent_testkit.timeouts import HANG_TIMEOUT
 
 BIN = os.environ["ASSENT_BIN"]
 BARE = {"PATH": os.defpath}  # ASSENT_BIN would be taken for an option.

@@ -11,7 +11,7 @@ import assent
 import assent.asgi
 from alchemy_setup import Order, SessionsTest, post
 from assent_testkit.clients import async_client
-from assent_testkit.cluster import HANG_TIMEOUT
+from assent_testkit.timeouts import HANG_TIMEOUT
 from entries import EntriesTest, execute, insert, require
 
 REFUSAL = "has written was still running"

@@ -5,17 +5,19 @@ import sys
 import time
 import unittest
 
-from assent_testkit.cluster import HANG_TIMEOUT, shared
+from assent_testkit.cluster import shared
+from assent_testkit.timeouts import HANG_TIMEOUT
 
 HOLDS = """
-import time, assent, cluster, connect
-client = assent.Client(patience=connect.PATIENCE)
+import time, assent
+from assent_testkit import clients, waiting
+client = assent.Client(patience=clients.PATIENCE)
 tx = client.transaction(timeout=3600).begin()
 tx.execute("bank_pg", "UPDATE accounts SET balance = 0 WHERE id = 1", expect=1)
 # The client renews its Attend call only after the coordinator has answered it.
 place, = client._shared.attendance._places.values()
-first = cluster.wait_until("Attend is called", lambda: place._call)
-cluster.wait_until("Attend is renewed", lambda: place._call is not first)
+first = waiting.wait_until("Attend is called", lambda: place._call)
+waiting.wait_until("Attend is renewed", lambda: place._call is not first)
 print("holds", flush=True)
 time.sleep(3600)
 """

@@ -9,7 +9,7 @@ from tempfile import TemporaryDirectory
 from typing import Tuple
 
 import assent
-from assent_testkit.cluster import HANG_TIMEOUT
+from assent_testkit.timeouts import HANG_TIMEOUT
 from entries import EntriesTest, execute, insert
 
 FASTAPI = "uvicorn --fd {} fastapi_app:app"

@@ -8,7 +8,7 @@ from contextlib import suppress
 from queue import Queue
 
 import assent
-from assent_testkit.cluster import HANG_TIMEOUT
+from assent_testkit.timeouts import HANG_TIMEOUT
 from entries import EntriesTest, execute, insert, require
 
 # A process of its own, in which no framework integration has installed any hook.

@@ -3,7 +3,8 @@ tests that move money while coordinators are killed."""
 import unittest
 from typing import Any, Dict, Set
 
-from assent_testkit.cluster import Cluster, shared, wait_until
+from assent_testkit.cluster import Cluster, shared
+from assent_testkit.waiting import wait_until
 
 ACCOUNTS = 20
 START = 1000

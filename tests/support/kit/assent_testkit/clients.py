@@ -2,10 +2,11 @@
 from contextlib import suppress
 
 import assent
-from assent_testkit.cluster import HANG_TIMEOUT, Cluster, wait_until
+from assent_testkit.cluster import Cluster
+from assent_testkit.timeouts import CLIENT
+from assent_testkit.waiting import wait_until
 
-PATIENCE = assent.Patience(begin=HANG_TIMEOUT, work=HANG_TIMEOUT, commit=HANG_TIMEOUT,
-                           rollback=HANG_TIMEOUT, promote=HANG_TIMEOUT)
+PATIENCE = assent.Patience(**CLIENT)
 
 
 def blocking_client(cluster: Cluster) -> assent.Client:

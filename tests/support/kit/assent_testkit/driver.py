@@ -9,7 +9,7 @@ from contextlib import suppress
 from dataclasses import dataclass, field
 from typing import IO, Any, Dict, List, Optional, Sequence
 
-from assent_testkit.cluster import HANG_TIMEOUT
+from assent_testkit.timeouts import HANG_TIMEOUT
 
 Reply = Dict[str, Any]
 

@@ -2,18 +2,21 @@
 inserts the same entry in both, so an entry that only one has is torn."""
 import os
 import shutil
-import subprocess
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any, Callable, Dict, List, Optional, Set, Tuple
 
 import assent
+from assent_testkit.certificates import Authority
 from assent_testkit.clients import PATIENCE
-from assent_testkit.cluster import HANG_TIMEOUT, wait_until
-from assent_testkit.databases.templates import SERVERS, Database, template
+from assent_testkit.databases.server import Server
+from assent_testkit.databases.templates import SERVERS, template
 from assent_testkit.network import Machine, Network
-from assent_testkit.policies import BIN, toml
+from assent_testkit.ports import reserve_port
+from assent_testkit.programs import toml
 from assent_testkit.testbed import Daemon, Testbed, insert, unique
+from assent_testkit.timeouts import HANG_TIMEOUT
+from assent_testkit.waiting import wait_until
 
 LOSSES = {"commits_lost", "commits_unproven"}
 _ROLES = {"root": "admin", "prometheus": "monitor", "shop": "service"}
@@ -25,7 +28,7 @@ def statements(entry: str) -> List[Tuple[str, str]]:
 
 @dataclass
 class Host:
-    database: Database
+    database: Server
     agent: Daemon
 
     def stop(self) -> None:
@@ -57,20 +60,13 @@ class Installation(Testbed):
 
     def certificate(self, name: str) -> assent.Tls:
         """A server's certificate is valid on every machine."""
-        ca = self.directory / "ca"
-        if not ca.exists():
-            self._certs("init", str(ca))
-        if not (ca / f"{name}.pem").exists():
-            role = _ROLES.get(name, "node" if name.startswith("node") else "agent")
-            hosts = ",".join(machine.address for machine in (self._hub, *self._machines))
-            self._certs(role, str(ca), name, *([] if name in _ROLES else ["--host", hosts]))
-        return assent.Tls(f"{ca}/ca.pem", f"{ca}/{name}.pem", f"{ca}/{name}.key")
-
-    def _certs(self, *arguments: str) -> None:
-        subprocess.check_output([BIN / "assentctl", "certs", *arguments], env=self.environment)
+        role = _ROLES.get(name, "node" if name.startswith("node") else "agent")
+        hosts = ",".join(machine.address for machine in (self._hub, *self._machines))
+        return assent.Tls(*Authority(self.directory / "ca").issue(
+            role, name, *([] if name in _ROLES else ["--host", hosts])))
 
     def new_address(self, machine: Optional[Machine] = None) -> str:
-        return f"{(machine or self._hub).address}:{super().new_address().rpartition(':')[2]}"
+        return f"{(machine or self._hub).address}:{reserve_port(self)}"
 
     def _create_agents(self) -> None:
         self.ledger = self._new_host("ledger", "ledger", "postgresql", self._hub)
@@ -80,7 +76,7 @@ class Installation(Testbed):
         self.servers = [*self.nodes, *self.agents.values()]
 
     def _new_host(self, name: str, resource: str, kind: str, machine: Machine) -> Host:
-        database = SERVERS[kind](self, machine)
+        database = SERVERS[kind](self, machine=machine, copyable=True, blank=True)
         agent = Daemon(self, "assent-agent", name, agent_id=name, coordinators=self.addresses,
                        listen=self.new_address(machine), http_listen=self.new_address(machine),
                        api_listen="")

@@ -4,7 +4,7 @@ import subprocess
 from contextlib import ExitStack
 from typing import List, Set
 
-from assent_testkit.relay import HOST
+from assent_testkit.ports import HOST
 
 
 class Machine:

@@ -1,17 +1,16 @@
 """The certificates and the least-privilege policy of the tests."""
 import atexit
 import functools
-import json
 import os
-import subprocess
 import tempfile
 from pathlib import Path
 from typing import Any, Dict, Mapping, Optional
 
 import assent
+from assent_testkit.certificates import Authority, Certificate
+from assent_testkit.ports import HOST
+from assent_testkit.programs import assentctl, toml
 
-BIN = Path(os.environ["ASSENT_BIN"]).resolve()
-ENVIRONMENT = {"PATH": os.defpath}  # The programs would take ASSENT_BIN for an option.
 SHOP_URI = "spiffe://example.org/shop"
 
 Sections = Mapping[str, Optional[Dict[str, Any]]]
@@ -40,44 +39,37 @@ def policy(changes: Sections = {}, mode: str = "enforce") -> str:
     return text
 
 
-def toml(keys: Mapping[str, Any]) -> str:
-    return "".join(f"{key} = {json.dumps(value)}\n" for key, value in keys.items())
-
-
-def _certs(*arguments: str) -> str:
-    return subprocess.check_output([BIN / "assentctl", "certs", *arguments], env=ENVIRONMENT,
-                                   text=True)
-
-
 @functools.lru_cache(maxsize=None)
-def _authority() -> str:
+def _authority() -> Authority:
     directory = tempfile.TemporaryDirectory()
     atexit.register(directory.cleanup)
-    _certs("init", f"{directory.name}/ca")
-    return f"{directory.name}/ca"
+    return Authority(Path(directory.name, "ca"))
 
 
 @functools.lru_cache(maxsize=None)
 def certificate(name: str) -> assent.Tls:
     """Issued at first use. `NAME#2` is a second certificate for NAME. `pod` has SHOP_URI."""
-    ca, common_name = _authority(), name.partition("#")[0]
+    common_name = name.partition("#")[0]
     role = _ROLES.get(common_name, "service")
     options = ["--uri", SHOP_URI] if name == "pod" else []
     for server in ("node", "agent"):
         if name.startswith(server):
-            role, options = server, ["--host", "127.0.0.1"]
-    _certs(role, ca, common_name, *options)
-    for suffix in ("pem", "key"):
-        os.rename(f"{ca}/{common_name}.{suffix}", f"{ca}-{name}.{suffix}")
-    return assent.Tls(f"{ca}/ca.pem", f"{ca}-{name}.pem", f"{ca}-{name}.key")
+            role, options = server, ["--host", HOST]
+    ca_file, *issued = _authority().issue(role, common_name, *options)
+    renamed = [f"{_authority().directory}-{name}.{suffix}" for suffix in ("pem", "key")]
+    for old, new in zip(issued, renamed):  # Frees the common name.
+        os.rename(old, new)
+    return assent.Tls(ca_file, *renamed)
+
+
+def server_options(tls: assent.Tls) -> Dict[str, Any]:
+    return Certificate(tls.ca_file, tls.cert_file, tls.key_file).options()
 
 
 def tls_options(name: str) -> Dict[str, Any]:
-    tls = certificate(name)
-    return {"tls_ca_file": tls.ca_file, "tls_cert_file": tls.cert_file,
-            "tls_key_file": tls.key_file}
+    return server_options(certificate(name))
 
 
 def serial(name: str) -> str:
-    words = _certs("show", str(certificate(name).cert_file)).split()
+    words = assentctl("certs", "show", str(certificate(name).cert_file)).split()
     return words[words.index("serial") + 1]

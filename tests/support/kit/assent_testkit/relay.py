@@ -1,35 +1,27 @@
-"""An address that behaves like a DNS name: a change affects only new connections."""
+"""A TCP relay on loopback."""
+import select
 import socket
 import threading
-from contextlib import suppress
-from typing import Optional
+from contextlib import ExitStack, suppress
+from typing import Callable, Optional
 
-HOST = "127.0.0.1"
+from assent_testkit.ports import HOST, reserve_port
 
-
-def reserve_port() -> socket.socket:
-    """A server can bind the port, but the system gives it to no other socket."""
-    held = socket.socket()
-    held.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-    held.bind((HOST, 0))
-    return held
+# Receives the bytes and whether the client sent them, and returns the bytes to forward. It may
+# block, or raise OSError to close the connection.
+Filter = Callable[[bytes, bool], bytes]
 
 
-def _copy(source: socket.socket, sink: socket.socket) -> None:
-    with suppress(OSError):
-        sink.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-        while data := source.recv(65536):
-            sink.sendall(data)
-    with suppress(OSError):
-        sink.shutdown(socket.SHUT_RDWR)
+class Relay:
+    """Behaves like a DNS name: a change of its target affects only new connections. Without a
+    target, it refuses them."""
 
-
-class Address:
-    def __init__(self) -> None:
-        self._reserved = reserve_port()
-        self.port: int = self._reserved.getsockname()[1]
-        self._target = 0
+    def __init__(self, target: int = 0) -> None:
+        self._reserved = ExitStack()
+        self.port = reserve_port(self._reserved)
         self._listener: Optional[socket.socket] = None
+        if target:
+            self.lead_to(target)
 
     def lead_to(self, port: int) -> None:
         self._target = port
@@ -46,15 +38,28 @@ class Address:
         self.refuse_connections()
         self._reserved.close()
 
+    def new_filter(self) -> Filter:
+        """Is called for each connection."""
+        return lambda data, _: data
+
+    def serve(self, client: socket.socket) -> None:
+        """Runs in the connection's own thread."""
+        forward = self.new_filter()
+        with client, suppress(OSError), socket.create_connection((HOST, self._target)) as server:
+            ends = select.poll()
+            for end in (client, server):
+                end.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+                ends.register(end, select.POLLIN)
+            while True:
+                for descriptor, _ in ends.poll():
+                    from_client = descriptor == client.fileno()
+                    source, sink = (client, server) if from_client else (server, client)
+                    if not (data := source.recv(1 << 16)):
+                        return
+                    sink.sendall(forward(data, from_client))
+
     def _accept(self, listener: socket.socket) -> None:
         with listener, suppress(OSError):
             while True:
                 client = listener.accept()[0]
-                threading.Thread(target=self._relay, args=[client], daemon=True).start()
-
-    def _relay(self, client: socket.socket) -> None:
-        with client, suppress(OSError), socket.create_connection((HOST, self._target)) as server:
-            requests = threading.Thread(target=_copy, args=[client, server], daemon=True)
-            requests.start()
-            _copy(server, client)
-            requests.join()
+                threading.Thread(target=self.serve, args=[client], daemon=True).start()

@@ -1,8 +1,8 @@
-"""Private coordinators and agents on loopback, for one PostgreSQL and one MariaDB server."""
+"""Coordinators and agents for the suites that test the servers, with TLS, policies, etcd and seeded
+bugs. Unlike a Deployment, it needs the checkout's Python client."""
 import atexit
 import functools
 import json
-import signal
 import subprocess
 import tempfile
 import time
@@ -14,13 +14,17 @@ from typing import Any, Callable, Dict, Iterator, List, Optional, Sequence
 
 import assent
 from assent_testkit.clients import PATIENCE
-from assent_testkit.cluster import HANG_TIMEOUT, wait_until
-from assent_testkit.databases.server import Mariadb, Postgresql, Server
-from assent_testkit.policies import BIN, ENVIRONMENT, certificate, toml
-from assent_testkit.relay import HOST, reserve_port
-from assent_testkit.wire import ROOT, Grpc, Http, Refused
-
-_LAUNCHER = ["setpriv", "--pdeathsig", "KILL"]
+from assent_testkit.databases.mariadb import Mariadb
+from assent_testkit.databases.postgresql import Postgresql
+from assent_testkit.databases.server import Server
+from assent_testkit.member import Member, bootstrap
+from assent_testkit.policies import certificate, server_options
+from assent_testkit.ports import HOST, reserve_address
+from assent_testkit.processes import LAUNCHER, spawn
+from assent_testkit.programs import BIN, ENVIRONMENT, ROOT, toml
+from assent_testkit.timeouts import HANG_TIMEOUT, LONG_MS, QUICK_RECOVERY
+from assent_testkit.waiting import wait_until
+from assent_testkit.wire import Grpc, Http, Refused
 
 
 @functools.lru_cache(maxsize=None)
@@ -70,68 +74,22 @@ def denied(text: str = "") -> Iterator[None]:
         raise AssertionError("the call was allowed")
 
 
-class Daemon:
-    """An assentd or assent-agent. A change of `options` takes effect at the next start."""
+class Daemon(Member):
+    """A member that tests can call as any caller."""
 
     def __init__(self, bed: "Testbed", program: str, name: str, **options: Any) -> None:
-        self.name = name
-        self.tables = ""
-        self.wrapper: Sequence[str] = ()  # A command that runs the program, such as nsenter.
-        self.log = bed.directory / f"{name}.log"
-        self.options: Dict[str, Any] = {
-            "data_dir": str(bed.directory / name), "listen": bed.new_address(),
-            "http_listen": bed.new_address(), "api_listen": bed.new_address(),
-            **(bed.tls_options(name) if bed.tls else {}), **options}
+        super().__init__(bed, bed.directory, program, name, **{
+            **{key: bed.new_address() for key in ("listen", "http_listen", "api_listen")},
+            **(bed.tls_options(name) if bed.tls else {}), **options})
+        self.profile.update(QUICK_RECOVERY)
+        self.environment = bed.environment
         self._bed = bed
-        self.program = BIN / program
-        self._process: Optional[subprocess.Popen[bytes]] = None
-        bed.callback(self.stop)
 
-    def _spawn(self, *flags: str) -> "subprocess.Popen[bytes]":
-        config = self.log.with_suffix(".toml")
-        config.write_text(toml(self.options) + self.tables)
-        with self.log.open("ab") as log:
-            return subprocess.Popen(
-                [*self.wrapper, *_LAUNCHER, self.program, "--config", config, *flags],
-                stdout=log, stderr=log, env=self._bed.environment)
-
-    def initialize(self, *flags: str) -> None:
-        assert self._spawn(*flags).wait(HANG_TIMEOUT) == 0, self.log.read_text()
-
-    def start(self, *flags: str) -> None:
-        process = self._process = self._spawn(*flags)
-
-        def probe() -> None:
-            assert process.poll() is None, self.log.read_text()
-            self.http("prometheus", "http_listen").fetch("/healthz")
-
-        retry(probe)
-
-    @property
-    def running(self) -> bool:
-        return self._process is not None
-
-    @property
-    def pid(self) -> int:
-        assert self._process is not None
-        return self._process.pid
-
-    def freeze(self) -> None:
-        assert self._process is not None
-        self._process.send_signal(signal.SIGSTOP)
-        status = Path(f"/proc/{self._process.pid}/status")
-        wait_until(f"{self.name} is frozen", lambda: "State:\tT" in status.read_text())
-
-    def thaw(self) -> None:
-        assert self._process is not None
-        self._process.send_signal(signal.SIGCONT)
-
-    def stop(self, how: int = signal.SIGKILL) -> None:
-        process, self._process = self._process, None
-        if process is not None:
-            assert process.poll() is None, f"{self.name} died:\n{self.log.read_text()[-4000:]}"
-            process.send_signal(how)
-            process.wait(HANG_TIMEOUT)
+    def _answers(self) -> bool:
+        try:
+            return bool(self.http("prometheus", "http_listen").fetch("/healthz"))
+        except Refused:
+            return False
 
     def _tls(self, caller: str, port: str) -> Optional[assent.Tls]:
         secure = "tls_cert_file" in self.options and not self.options[port].startswith("unix:")
@@ -179,10 +137,8 @@ class Testbed(ExitStack):
         self.directory = Path(self.enter_context(tempfile.TemporaryDirectory()))
         self.name = unique()
         self._first_policy = text
-        self._options = {
-            "cluster": self.name, "election_timeout_ms": 1000, "segment_bytes": 1 << 20,
-            "link_silence_max_ms": 60_000, "prepare_timeout_ms": 60_000, "apply_wait_ms": 60_000,
-            "cluster_uuid": str(uuid.uuid4()), **options}
+        self._options = {"cluster": self.name, "cluster_uuid": str(uuid.uuid4()),
+                         "segment_bytes": 1 << 20, **options}
         self._on_etcd = options.get("engine") == "etcd"
         self.nodes = [self.new_node(number + 1) for number in range(nodes)]
         self.node = self.nodes[0]
@@ -211,11 +167,10 @@ class Testbed(ExitStack):
         return certificate(name)
 
     def tls_options(self, name: str) -> Dict[str, Any]:
-        tls = self.certificate(name)
-        return {f"tls_{key}": getattr(tls, key) for key in ("ca_file", "cert_file", "key_file")}
+        return server_options(self.certificate(name))
 
     def new_address(self) -> str:
-        return f"{HOST}:{self.enter_context(reserve_port()).getsockname()[1]}"
+        return reserve_address(self)
 
     def new_node(self, number: int) -> Daemon:
         storage = {"data_dir": ""} if self._on_etcd else {"peer_listen": self.new_address()}
@@ -234,11 +189,8 @@ class Testbed(ExitStack):
         if self._on_etcd:
             self._connect_to_etcd()
             self.node.initialize("--bootstrap")
-            return
-        members = ["{node_id}={peer_listen},{listen}".format(**node.options) for node in self.nodes]
-        for node in self.nodes:
-            node.options["members"] = members
-            node.initialize("--bootstrap")
+        else:
+            bootstrap(self.nodes)
 
     def _connect_to_etcd(self) -> None:
         endpoint = self._start_etcd()
@@ -251,12 +203,12 @@ class Testbed(ExitStack):
         if found.returncode != 0:
             raise unittest.SkipTest(found.stderr)
         address, peer = self.new_address(), f"http://{self.new_address()}"
-        with (self.directory / "etcd.log").open("wb") as log:
-            process = self.enter_context(subprocess.Popen(
-                [*_LAUNCHER, f"{found.stdout.strip()}/etcd", f"--data-dir={self.directory}/etcd",
-                 f"--listen-client-urls=http://{address}", f"--listen-peer-urls={peer}",
-                 f"--advertise-client-urls=http://{address}", f"--initial-cluster=default={peer}",
-                 f"--initial-advertise-peer-urls={peer}"], stdout=log, stderr=log, env=ENVIRONMENT))
+        process = self.enter_context(spawn(
+            [*LAUNCHER, f"{found.stdout.strip()}/etcd", f"--data-dir={self.directory}/etcd",
+             f"--listen-client-urls=http://{address}", f"--listen-peer-urls={peer}",
+             f"--advertise-client-urls=http://{address}", f"--initial-cluster=default={peer}",
+             f"--initial-advertise-peer-urls={peer}"], self.directory / "etcd.log",
+            env=ENVIRONMENT))
         self.callback(process.kill)
         wait_until("etcd is healthy",
                    lambda: bool(retry(lambda: Http(address, None).fetch("/health")[0] == 200)))
@@ -301,8 +253,8 @@ class Testbed(ExitStack):
         files = self.tls_options(caller) if caller else {}
         tls = {f"ASSENT_{key.upper()}": file for key, file in files.items()}
         done = subprocess.run(
-            [BIN / "assentctl", "--endpoint", ",".join(self.addresses), "--timeout-ms", "60000",
-             *arguments], env={**ENVIRONMENT, **tls}, cwd=self.directory, text=True,
+            [BIN / "assentctl", "--endpoint", ",".join(self.addresses), "--timeout-ms",
+             str(LONG_MS), *arguments], env={**ENVIRONMENT, **tls}, cwd=self.directory, text=True,
             capture_output=True, stdin=subprocess.DEVNULL)
         assert done.returncode in exits, done
         return done.stdout + (done.stderr if done.returncode in (1, 2) else "")

@@ -15,10 +15,11 @@ from urllib.parse import quote, urlencode
 
 import assent
 import grpc
-from assent_testkit.cluster import HANG_TIMEOUT
+from assent_testkit.certificates import Certificate
+from assent_testkit.programs import ROOT
+from assent_testkit.timeouts import HANG_TIMEOUT
 from google.protobuf import descriptor_pb2, message_factory
 
-ROOT = Path(__file__).resolve().parents[4]
 _CODES = {code.value[0]: code.name for code in grpc.StatusCode}
 
 
@@ -76,9 +77,7 @@ def _as_refusal() -> Iterator[None]:
 
 @functools.lru_cache(maxsize=None)
 def _client_context(tls: assent.Tls) -> ssl.SSLContext:
-    context = ssl.create_default_context(cafile=tls.ca_file)
-    context.load_cert_chain(str(tls.cert_file), tls.key_file)
-    return context
+    return Certificate(tls.ca_file, tls.cert_file, tls.key_file).client_context()
 
 
 def _unpack(call: str, answer: Any) -> Any:

@@ -6,7 +6,7 @@ import tempfile
 import unittest
 from pathlib import Path
 
-from assent_testkit.cluster import shared, wait_until
+from assent_testkit.cluster import shared
 from java_programs import JAVA, JAVAC, ROOT, example, imports, jdbc_urls
 
 BUILT = ROOT / "build/java/starter-tests"
@@ -24,7 +24,7 @@ IMPORTS = imports("assent", "com.zaxxer.hikari", "javax.sql", *(
 def environment() -> dict[str, str]:
     postgresql, mariadb = jdbc_urls(shared())
     return {**os.environ, **shared().environment(), "POSTGRESQL_JDBC_URL": postgresql,
-            "MARIADB_JDBC_URL": mariadb, "LEADER": wait_until("a leader", shared().leader)}
+            "MARIADB_JDBC_URL": mariadb, "LEADER": shared().members.leader().address}
 
 
 class Starter(unittest.TestCase):

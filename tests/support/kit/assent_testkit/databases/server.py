@@ -1,10 +1,8 @@
-"""Private database servers, and the switchover procedure in docs/guides/databases.md."""
-import glob
-import os
+"""What all kinds of database server have in common."""
+import itertools
 import shutil
 import signal
 import subprocess
-import tempfile
 from abc import ABC, abstractmethod
 from contextlib import ExitStack, closing, suppress
 from pathlib import Path
@@ -12,47 +10,104 @@ from typing import Any, Dict, List, Optional, Sequence, Set
 
 import psycopg2
 import pymysql
-from assent_testkit.cluster import HANG_TIMEOUT, wait_until
-from assent_testkit.relay import HOST, reserve_port
+from assent_testkit.network import Machine
+from assent_testkit.ports import reserve_port
+from assent_testkit.processes import UNPRIVILEGED, kill_children, spawn, unprivileged_directory
+from assent_testkit.timeouts import HANG_TIMEOUT
+from assent_testkit.waiting import wait_until
 
-_AS_NOBODY = ["--reuid=nobody", "--regid=nogroup", "--clear-groups"] if os.geteuid() == 0 else []
-_LAUNCHER = ["setpriv", *_AS_NOBODY, "--pdeathsig", "KILL"]
 TABLES = ("CREATE TABLE entries (id varchar(80) PRIMARY KEY)",
           "CREATE TABLE totals (worker varchar(80) PRIMARY KEY, n int NOT NULL)")
+_SERVER_IDS = itertools.count(1)
 
 
 def is_open(connection: Any) -> bool:
     return bool(connection.open if hasattr(connection, "open") else not connection.closed)
 
 
+def copy_directory(source: Path, target: Path) -> None:
+    shutil.rmtree(target, ignore_errors=True)
+    subprocess.run(["cp", "-a", source, target], check=True)
+
+
 class Server(ABC):
-    """Has the database `bank`, and the users `ordinary` and `privileged`."""
+    """A running server with the settings of docs/guides/databases.md. It has the database `bank`
+    with TABLES, and the users `ordinary` and `privileged`. The latter is the administrator, and
+    `run` connects as it through a Unix socket, which network faults do not affect.
+
+    primary:  makes it a replica of that server, with the same options
+    options:  further arguments of the server, which override the kit's
+    copyable: tunes it for frequent copies of its files
+    blank:    leaves it stopped and without data, until `restore` or `clone`"""
 
     kind: str
-    stop_signal = signal.SIGKILL
+    mark_table: str
+    agent_options: Dict[str, Any] = {}  # For its agent, if the server can lose data.
+    crash_signal = signal.SIGKILL
+    shutdown_signal = signal.SIGTERM
 
-    def __init__(self, cleanup: ExitStack, primary: Optional["Server"] = None) -> None:
-        self.directory = Path(cleanup.enter_context(tempfile.TemporaryDirectory()))
-        if _AS_NOBODY:
-            shutil.chown(self.directory, "nobody")
+    def __init__(self, cleanup: ExitStack, primary: Optional["Server"] = None, *,
+                 options: Sequence[str] = (), machine: Optional[Machine] = None,
+                 copyable: bool = False, blank: bool = False) -> None:
+        self.directory = unprivileged_directory(cleanup)
         self.data = self.directory / "data"
-        self.port: int = cleanup.enter_context(reserve_port()).getsockname()[1]
+        self.port = reserve_port(cleanup)
+        self.machine = machine or Machine()
+        self.server_id = next(_SERVER_IDS)
+        self.options: List[str] = [*(primary.options if primary else ()), *options]
+        self._copyable = copyable
+        self._command: List[str] = []
         self._process: Optional[subprocess.Popen[bytes]] = None
         cleanup.callback(self.stop)
-        self.create(primary)
+        if blank:
+            self.call("mkdir", "-m", "700", "data")
+        elif primary:
+            self._create_replica(primary)
+        else:
+            self._create()
 
     @abstractmethod
-    def create(self, primary: Optional["Server"]) -> None: ...
+    def _create(self) -> None: ...
+
+    @abstractmethod
+    def _create_replica(self, primary: "Server") -> None:
+        """Applications may be writing to the primary."""
+
+    @abstractmethod
+    def boot(self, *options: str, synchronous: bool = False, hidden: bool = False) -> None:
+        """A hidden server accepts only the administrator."""
 
     @abstractmethod
     def connect(self) -> Any:
         """As the administrator, in autocommit mode."""
 
     @abstractmethod
-    def demote(self) -> None: ...
+    def connect_as_application(self, timeout: int = int(HANG_TIMEOUT),
+                               user: str = "ordinary") -> Any: ...
+
+    @abstractmethod
+    def prepared(self) -> Set[Any]: ...
+
+    @abstractmethod
+    def roll_back_prepared(self) -> None: ...
+
+    @abstractmethod
+    def boot_as_standby(self, primary: "Server") -> None: ...
+
+    @abstractmethod
+    def set_synchronous(self, on: bool) -> None:
+        """Whether commits wait for a replica."""
 
     @abstractmethod
     def has_replayed(self, primary: "Server") -> bool: ...
+
+    @abstractmethod
+    def take_over(self) -> None:
+        """A failover: applies what this standby has received, and makes it writable."""
+
+    @abstractmethod
+    def demote(self) -> None:
+        """The first step of the manual's switchover. `promote` and `follow` are the others."""
 
     @abstractmethod
     def promote(self, old: "Server") -> None: ...
@@ -61,7 +116,17 @@ class Server(ABC):
     def follow(self, primary: "Server") -> None: ...
 
     @abstractmethod
-    def prepared(self) -> Set[Any]: ...
+    def back_up(self, target: Path) -> None: ...
+
+    @abstractmethod
+    def dump(self) -> bytes: ...
+
+    @abstractmethod
+    def reload(self, dump: bytes) -> None: ...
+
+    @abstractmethod
+    def position(self) -> List[int]:
+        """The counters that grow with the log."""
 
     def run(self, *statements: str) -> List[Any]:
         """Returns the rows of the last statement."""
@@ -74,14 +139,18 @@ class Server(ABC):
         return self.run(sql)[0][0]
 
     def call(self, *command: str) -> None:
-        subprocess.run([*_LAUNCHER, *command], cwd=self.directory, check=True,
+        subprocess.run([*UNPRIVILEGED, *command], cwd=self.directory, check=True,
                        stdout=subprocess.DEVNULL)
 
-    def start(self, *command: str, wrapper: Sequence[str] = ()) -> None:
-        log = self.directory / "log"
-        with log.open("ab") as output:
-            process = self._process = subprocess.Popen(
-                [*wrapper, *_LAUNCHER, *command], cwd=self.directory, stdout=output, stderr=output)
+    @property
+    def pid(self) -> int:
+        assert self._process is not None
+        return self._process.pid
+
+    def _launch(self, *command: str) -> None:
+        log, self._command = self.directory / "log", list(command)
+        process = self._process = spawn([*self.machine.wrapper, *UNPRIVILEGED, *command], log,
+                                        cwd=self.directory)
 
         def answers() -> bool:
             assert process.poll() is None, log.read_text()
@@ -91,151 +160,51 @@ class Server(ABC):
 
         wait_until(f"{self.kind} has started", answers, 3 * HANG_TIMEOUT)
 
-    def stop(self) -> None:
+    def _end(self, how: int) -> None:
         if self._process is not None:
-            self._process.send_signal(self.stop_signal)
+            self._process.send_signal(how)
             self._process.wait(HANG_TIMEOUT)
 
+    def shut_down(self) -> None:
+        self._end(self.shutdown_signal)
 
-class Postgresql(Server):
-    kind = "postgresql"
-    stop_signal = signal.SIGINT  # Fast shutdown.
-    _bin = Path(max(glob.glob("/usr/lib/postgresql/*/bin/initdb"))).parent
+    def stop(self) -> None:
+        """A crash."""
+        self._end(self.crash_signal)
 
-    def create(self, primary: Optional[Server]) -> None:
-        if primary is not None:
-            self.call(f"{self._bin}/pg_basebackup", "-D", "data", "-h", HOST, "-U", "privileged",
-                      "-p", str(primary.port), "--checkpoint=fast", "--no-sync")
-            self.follow(primary)
-            return
-        self.call(f"{self._bin}/initdb", "-D", "data", "-U", "privileged", "-A", "trust",
-                  "-E", "UTF8", "--no-locale", "--no-sync")
-        self.call("sh", "-c", f"echo CREATE DATABASE bank | {self._bin}/postgres --single -F "
-                  "-c log_checkpoints=off -D data postgres")
-        self._start()
-        self.run(*TABLES, "CREATE ROLE ordinary LOGIN", "GRANT ALL ON entries, totals TO ordinary")
+    def kill(self) -> None:
+        """A crash in which every process of the server receives SIGKILL."""
+        kill_children(self.pid)
+        self._end(signal.SIGKILL)
 
-    def _start(self, *options: str) -> None:
-        self.start(f"{self._bin}/postgres", "-D", "data", "-k", "", "-h", HOST,
-                   "-p", str(self.port), "--max_prepared_transactions=200", "--wal_keep_size=256MB",
-                   *options)
-
-    def connect(self) -> Any:
-        connection = psycopg2.connect(host=HOST, port=self.port, user="privileged", dbname="bank")
-        connection.autocommit = True
-        return connection
-
-    def demote(self) -> None:
+    def crash_and_restart(self) -> None:
         self.stop()
+        self._launch(*self._command)
 
-    def has_replayed(self, primary: Server) -> bool:
-        position = primary.value("SELECT pg_current_wal_lsn()")
-        return bool(self.value(f"SELECT pg_last_wal_replay_lsn() >= '{position}'"))
+    def restore(self, backup: Path) -> None:
+        self.stop()
+        copy_directory(backup, self.data)
 
-    def promote(self, old: Server) -> None:
-        assert self.value("SELECT pg_promote()")
+    def clone(self, source: "Server") -> None:
+        self.stop()
+        source.back_up(self.data)
+        (self.data / "auto.cnf").unlink(missing_ok=True)  # Holds MySQL's server UUID.
+        self.server_id = next(_SERVER_IDS)
 
-    def follow(self, primary: Server) -> None:
-        self.call("touch", "data/standby.signal")
-        self._start(f"--primary_conninfo=host={HOST} port={primary.port} user=privileged")
-        wait_until("the standby streams", lambda: primary.run(
-            "SELECT 1 FROM pg_stat_replication WHERE state = 'streaming'"))
+    def overtake(self, position: List[int]) -> None:
+        self.run("DELETE FROM totals", "INSERT INTO totals VALUES ('filler', 0)")
+        while any(now <= old for now, old in zip(self.position(), position)):
+            self._fill_log()
 
-    def prepared(self) -> Set[Any]:
-        return set(self.run("SELECT gid FROM pg_prepared_xacts"))
+    def _fill_log(self) -> None:
+        self.run(*["UPDATE totals SET n = n + 1"] * 100)
 
+    def entries(self) -> Set[str]:
+        return {row[0] for row in self.run("SELECT id FROM entries")}
 
-class MysqlFamily(Server):
-    agent_privileges: str
-
-    @abstractmethod
-    def install(self) -> List[str]:
-        """Creates the data directory, and returns the server's command."""
-
-    def create(self, primary: Optional[Server]) -> None:
-        (self.directory / "init.sql").write_text(
-            f"SET sql_log_bin = 0;\nCREATE USER privileged@'{HOST}';\n"
-            f"GRANT ALL ON *.* TO privileged@'{HOST}' WITH GRANT OPTION;\nCREATE DATABASE bank;\n")
-        self.start(*self.install(), f"--datadir={self.data}", f"--tmpdir={self.directory}",
-                   f"--socket={self.directory}/socket", f"--init-file={self.directory}/init.sql",
-                   f"--bind-address={HOST}", f"--port={self.port}", f"--server-id={self.port}",
-                   "--skip-name-resolve", "--log-bin=binlog", "--sync-binlog=1",
-                   "--binlog-format=ROW", "--innodb-buffer-pool-size=32M")
-        if primary is not None:
-            self.demote()
-            self.follow(primary)
-            return
-        user = f"ordinary@'{HOST}'"
-        self.run(*TABLES, f"CREATE USER {user}", f"GRANT {self.agent_privileges} ON *.* TO {user}",
-                 f"GRANT SELECT, INSERT, UPDATE, DELETE ON bank.* TO {user}")
-
-    def connect(self) -> Any:
-        return pymysql.connect(host=HOST, port=self.port, user="privileged", database="bank",
-                               autocommit=True, read_timeout=HANG_TIMEOUT)
-
-    def demote(self) -> None:
-        self.run("SET GLOBAL read_only = 1")
-
-    def promote(self, old: Server) -> None:
-        wait_until("the replica has caught up", lambda: self.has_replayed(old))
-        self.run("STOP REPLICA", "RESET REPLICA ALL", "SET GLOBAL read_only = 0")
-
-    def replica_status(self) -> Dict[str, Any]:
-        with closing(self.connect()) as connection:
-            cursor = connection.cursor(pymysql.cursors.DictCursor)
-            cursor.execute("SHOW REPLICA STATUS")
-            return dict(cursor.fetchone())
-
-    def check_replication(self) -> None:
-        status = self.replica_status()
-        error = status["Last_SQL_Error"] + status["Last_IO_Error"]
-        assert not error, f"{error}\n{(self.directory / 'log').read_text()[-2000:]}"
-
-    def prepared(self) -> Set[Any]:
-        return set(self.run("XA RECOVER"))
-
-
-class Mariadb(MysqlFamily):
-    kind = "mariadb"
-    agent_privileges = "PROCESS, CONNECTION ADMIN"
-
-    def install(self) -> List[str]:
-        options = ["--no-defaults", "--innodb-log-file-size=16M"]
-        self.call("mariadb-install-db", *options, f"--datadir={self.data}", "--skip-test-db",
-                  f"--tmpdir={self.directory}", "--skip-name-resolve")
-        return ["/usr/sbin/mariadbd", *options, "--log-slave-updates", "--gtid-strict-mode"]
-
-    def has_replayed(self, primary: Server) -> bool:
-        self.check_replication()
-        position = primary.value("SELECT @@gtid_binlog_pos")
-        return bool(self.value(f"SELECT MASTER_GTID_WAIT('{position}', 1) = 0"))
-
-    def follow(self, primary: Server) -> None:
-        self.run("SET GLOBAL gtid_slave_pos = @@gtid_binlog_pos",
-                 f"CHANGE MASTER TO MASTER_HOST = '{HOST}', MASTER_PORT = {primary.port}, "
-                 "MASTER_USER = 'privileged', MASTER_USE_GTID = slave_pos", "START REPLICA")
-
-
-class Mysql(MysqlFamily):
-    kind = "mysql"
-    agent_privileges = "XA_RECOVER_ADMIN, REPLICATION CLIENT, PROCESS"
-
-    def install(self) -> List[str]:
-        folder = os.environ["ASSENT_MYSQL"]
-        self.call("cp", "-r", f"{folder}/data", "data")
-        (self.data / "auto.cnf").unlink(missing_ok=True)  # Holds the server's UUID.
-        return [f"{folder}/mysqld", "--mysqlx=OFF", "--innodb-redo-log-capacity=8M",
-                "--gtid-mode=ON", "--enforce-gtid-consistency=ON"]
-
-    def has_replayed(self, primary: Server) -> bool:
-        self.check_replication()
-        position = primary.value("SELECT @@gtid_executed")
-        return bool(self.value(f"SELECT WAIT_FOR_EXECUTED_GTID_SET('{position}', 1) = 0"))
-
-    def follow(self, primary: Server) -> None:
-        executed = self.value("SELECT @@gtid_executed")
-        errant = primary.value(f"SELECT GTID_SUBTRACT('{executed}', @@gtid_executed)")
-        assert not errant, f"only the old primary has {errant}"
-        self.run(f"CHANGE REPLICATION SOURCE TO SOURCE_HOST = '{HOST}', "
-                 f"SOURCE_PORT = {primary.port}, SOURCE_USER = 'privileged', "
-                 "SOURCE_AUTO_POSITION = 1, GET_SOURCE_PUBLIC_KEY = 1", "START REPLICA")
+    def mark(self) -> int:
+        """Grows with each history mark of any group."""
+        try:
+            return int(self.value(f"SELECT COALESCE(SUM(mark), 0) FROM {self.mark_table}"))
+        except (psycopg2.ProgrammingError, pymysql.ProgrammingError):  # No table yet.
+            return 0

@@ -2,22 +2,20 @@
 destination `events`, and the service that `service_of` names."""
 import os
 import shutil
-import tomllib
 from contextlib import closing
 from pathlib import Path
 from typing import Any, Dict, List, Mapping, Optional, Sequence
 
 import assent
 from assent_testkit.clients import PATIENCE
-from assent_testkit.cluster import HANG_TIMEOUT, wait_until
 from assent_testkit.outbox.databases import Database, PostgresqlDatabase
 from assent_testkit.outbox.receivers import Consumer, Service
 from assent_testkit.outbox.webhook import Request, Response, Webhook
-from assent_testkit.policies import toml
-from assent_testkit.relay import HOST
+from assent_testkit.ports import HOST
+from assent_testkit.programs import toml
 from assent_testkit.testbed import Daemon, Testbed
-
-LONG_MS = int(1000 * HANG_TIMEOUT)
+from assent_testkit.timeouts import LONG_MS
+from assent_testkit.waiting import wait_until
 
 
 def service_of(resource: str) -> str:
@@ -118,6 +116,8 @@ class OutboxCluster(Testbed):
         """Until they have announced all their resources and services. After a slow probe an agent
         connects again, which fails the outbox commands in flight. `or_refused` accepts services
         that lack their outbox."""
+        import tomllib  # Needs Python 3.11, unlike the rest of the kit.
+
         def known(node: Daemon, agent: Daemon) -> bool:
             status, tables = node.call("root", "GetStatus"), tomllib.loads(agent.tables)
             names = {name for one in status.agents if one.agent_id == agent.name

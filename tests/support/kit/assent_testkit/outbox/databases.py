@@ -2,20 +2,21 @@
 `journal` of all its databases. Consumers record what they apply in `effects`."""
 import atexit
 import functools
-import signal
 import subprocess
 import threading
 import time
 from collections import defaultdict
 from contextlib import ExitStack, closing, suppress
-from typing import Any, Callable, Dict, List, Optional, Type, TypeVar
+from typing import Any, Callable, Dict, List, Optional, Sequence, TypeVar
 
 import psycopg2
 import pymysql
-from assent_testkit.cluster import HANG_TIMEOUT
-from assent_testkit.databases.server import _LAUNCHER, Mariadb, Postgresql, Server
+from assent_testkit.databases.mariadb import Mariadb
+from assent_testkit.databases.postgresql import Postgresql
+from assent_testkit.databases.server import Server
 from assent_testkit.outbox.gate import Gate
-from assent_testkit.relay import HOST
+from assent_testkit.ports import HOST
+from assent_testkit.timeouts import HANG_TIMEOUT
 
 T = TypeVar("T")
 PG, MY = BOTH = ("bank_pg", "bank_my")
@@ -35,15 +36,13 @@ class Database:
     """MariaDB or MySQL. Agents and applications are the user `ordinary`, and pass `gate`."""
 
     tables = "assent_"  # The prefix of the outbox's tables.
-    agent_user = f"ordinary@{HOST}"
+    agent_user = "ordinary@%"
     _call = "CALL"
-    _crash_signal = signal.SIGKILL
 
     def __init__(self, cleanup: ExitStack, resource: str, server: Server) -> None:
         self.resource = resource
         self.server = server
-        self.gate = cleanup.enter_context(closing(Gate()))
-        self.gate.lead_to(server.port)
+        self.gate = cleanup.enter_context(closing(Gate(server.port)))
         self._cleanup = cleanup
         self._idle: Dict[Server, List[Any]] = defaultdict(list)
         self._sessions = threading.Semaphore(8)
@@ -56,14 +55,13 @@ class Database:
             name = f"0x{xid[:length].hex()}, 0x{xid[length:].hex()}, {format_id}"
             with suppress(pymysql.Error):  # Reported for a branch that has written nothing.
                 self.server.run(f"XA ROLLBACK {name}")
-        user = f"ordinary@'{HOST}'"
         privileges = "ALL" if agent_may_install else "SELECT, INSERT, UPDATE, DELETE, CREATE"
         self.server.run(
             "DROP DATABASE bank", "CREATE DATABASE bank", "USE bank", _EFFECTS,
             "CREATE TABLE journal (place serial, entry varchar(80) PRIMARY KEY)",
-            f"REVOKE ALL PRIVILEGES, GRANT OPTION FROM {user}",
-            f"GRANT {getattr(self.server, 'agent_privileges')} ON *.* TO {user}",
-            f"GRANT {privileges} ON bank.* TO {user}")
+            "REVOKE ALL PRIVILEGES, GRANT OPTION FROM ordinary",
+            f"GRANT {getattr(self.server, 'agent_privileges')} ON *.* TO ordinary",
+            f"GRANT {privileges} ON bank.* TO ordinary")
 
     def connect(self, port: int = 0, lock_seconds: float = HANG_TIMEOUT) -> Any:
         return pymysql.connect(
@@ -144,12 +142,7 @@ class Database:
         return int(self.server.value(f"SELECT COUNT(*) FROM {self.tables}{table}"))
 
     def crash(self) -> None:
-        """Also restarts it. Call it in the main thread: a server ends with its thread."""
-        process: Any = self.server._process
-        process.send_signal(self._crash_signal)
-        process.wait(HANG_TIMEOUT)
-        (self.server.directory / "init.sql").write_text("")  # It would run again.
-        self.server.start(*process.args[len(_LAUNCHER):])
+        self.server.crash_and_restart()
 
     def switch_over(self) -> None:
         """The procedure of docs/guides/databases.md, to a new replica."""
@@ -162,16 +155,10 @@ class Database:
         self.gate.lead_to(new.port)
 
 
-class _RoomyPostgresql(Postgresql):
-    def _start(self, *options: str) -> None:
-        super()._start("--max_connections=250", *options)
-
-
 class PostgresqlDatabase(Database):
     tables = "assent_messages."
     agent_user = "ordinary"
     _call = "SELECT"
-    _crash_signal = signal.SIGQUIT  # Immediate shutdown: no checkpoint, and no orphaned backends.
 
     def reset(self, agent_may_install: bool) -> None:
         self._close_sessions()
@@ -196,9 +183,10 @@ class PostgresqlDatabase(Database):
                 "-U", "privileged", "bank"]
 
 
-def start_databases(cleanup: ExitStack, mariadb: Type[Mariadb] = Mariadb) -> Dict[str, Database]:
-    return {PG: PostgresqlDatabase(cleanup, PG, _RoomyPostgresql(cleanup)),
-            MY: Database(cleanup, MY, mariadb(cleanup))}
+def start_databases(cleanup: ExitStack, mariadb_options: Sequence[str] = ()) -> Dict[str, Database]:
+    postgresql = Postgresql(cleanup, options=["--max_connections=250"])
+    return {PG: PostgresqlDatabase(cleanup, PG, postgresql),
+            MY: Database(cleanup, MY, Mariadb(cleanup, options=mariadb_options))}
 
 
 @functools.lru_cache(maxsize=None)

@@ -9,7 +9,7 @@ import traceback
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from typing import Any, Callable, Dict, List, NamedTuple, Tuple
 
-from assent_testkit.relay import HOST
+from assent_testkit.ports import HOST
 
 _TOLERANCE_SECONDS = 300
 

@@ -1,4 +1,5 @@
 """Reads the metrics of a server that may be starting or stopped."""
+import re
 from contextlib import closing
 from http.client import HTTPConnection
 
@@ -16,3 +17,9 @@ def read_metrics(connection: HTTPConnection, retries: int = 3) -> str:
         if not retries:
             raise
         return read_metrics(connection, retries - 1)
+
+
+def total(page: str, name: str, label: str = "") -> int:
+    """The sum of the metric's series that have this label."""
+    series = re.findall(rf"^{name}({{.*}})? (\d+)$", page, re.MULTILINE)
+    return sum(int(value) for labels, value in series if label in labels)
