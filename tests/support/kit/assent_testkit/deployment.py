@@ -22,7 +22,9 @@ class Deployment(ExitStack):
         atexit.register(self.close)
         self.directory = Path(self.enter_context(tempfile.TemporaryDirectory()))
         self.callback(self._print_errors)
-        self._profile = profile
+        self._profile = dict(profile)
+        if "link_silence_max_ms" in settings:  # Both ends of a link get the same limit.
+            self._profile["link_silence_max_ms"] = settings["link_silence_max_ms"]
         self._groups = settings.get("groups", 1)
         identity = str(uuid.uuid4())
         settings = {"cluster": f"c{identity[:8]}", "cluster_uuid": identity, **settings}

@@ -7,10 +7,11 @@ LONG_MS = int(1000 * HANG_TIMEOUT)
 
 # A failover has to wait for the election timeout, and a lost report for finish_grace_ms, so these
 # two are shorter. A program receives only the settings that its version knows.
+AGENT: Dict[str, int] = {
+    "finish_grace_ms": 15_000, "link_silence_max_ms": LONG_MS, "http_idle_timeout_ms": 30_000}
 COORDINATOR: Dict[str, int] = {
-    "election_timeout_ms": 5000, "finish_grace_ms": 15_000, "link_silence_max_ms": LONG_MS,
-    "prepare_timeout_ms": LONG_MS, "apply_wait_ms": LONG_MS}
-AGENT: Dict[str, int] = {"finish_grace_ms": 15_000}
+    **AGENT, "election_timeout_ms": 5000, "prepare_timeout_ms": LONG_MS, "apply_wait_ms": LONG_MS,
+    "inspection_timeout_ms": 8000}  # assentctl waits for 10 s.
 CLIENT: Dict[str, float] = dict.fromkeys(("begin", "work", "commit", "rollback", "promote"),
                                          HANG_TIMEOUT)
 
