@@ -7,7 +7,6 @@ from typing import Any
 from assent_testkit.driver import Driver, Reply
 from assent_testkit.waiting import wait_until
 from deployments import Deployment, deployment
-from driven_clients import CLIENTS
 from faulty_agents import Fault, FaultyAgents
 from scenario import BOTH, MY, PG, Scenario, insert
 
@@ -99,7 +98,7 @@ class SilentAgent(WithSpareAgents):
     runs_all_clients = True  # They wait for their timeouts concurrently.
 
     def test_another_agent_takes_over(self) -> None:
-        clients = [client for client in CLIENTS if client.command[0]]
+        clients = [client for client in self.clients("") if client.command[0]]
         new = [self.driver_that_prefers("silent", client=one) for one in clients]
         connected = [self.driver_that_prefers("silent", client=one, work_ms=1) for one in clients]
 
@@ -146,7 +145,7 @@ class MovingAgent(Scenario):
 
     def test_clients_follow_it(self) -> None:
         servers = Deployment()
-        clients = [client for client in CLIENTS if client.command[0]]
+        clients = [client for client in self.clients("") if client.command[0]]
         apps = [self.driver(servers, one, agents={}) for one in clients]
         rows = string.ascii_lowercase[:2 * len(apps)]
 
