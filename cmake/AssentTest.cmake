@@ -8,8 +8,8 @@
 # A program with tests named Perf... gets a second entry, <name>.perf with the label `perf`, which runs only those.
 # SAMPLE adds the entry <name>.sample with the label `sample`: the tests that CI runs of a program that is too slow as a whole.
 #
-# A test with ONE_THREAD has nothing to show to ThreadSanitizer, and is left out there. One OF_FILES reads files of the
-# repository and runs nothing of the product, so all sanitizers do without it.
+# A test with ONE_THREAD has nothing to show to ThreadSanitizer, and is left out there and in `asan-quick`.
+# One OF_FILES reads files of the repository and runs nothing of the product, so all sanitizers do without it.
 #
 # `tests/run all` runs unit and db under sanitizers. Without them it runs those that have a second label, too:
 #   unsanitized  all of it: it draws more seeds there, or sanitizers leave it out (OF_FILES implies this)
@@ -61,6 +61,9 @@ function(assent_test)
   endif()
   if(unit IN_LIST T_LABEL AND NOT T_NOT_DEFAULT)
     list(APPEND T_LABEL default)
+  endif()
+  if(default IN_LIST T_LABEL AND NOT T_ONE_THREAD AND NOT T_NAME MATCHES "^chaos_")
+    list(APPEND T_LABEL asan_quick)
   endif()
   add_executable(${T_NAME} ${T_SOURCES} $<TARGET_OBJECTS:assent_test_main>)
   # CMake can't tell the language when all of its sources are another test's objects.
