@@ -44,7 +44,8 @@ struct Poster::Transfer {
               .kind = sent_bytes == 0 ? Kind::kUnreachable : sent,
               .error = Visible(error[0] != '\0' ? error : curl_easy_strerror(code)),
               .cause = curl_easy_strerror(code),
-              .certificate_rejected = code == CURLE_PEER_FAILED_VERIFICATION};
+              .certificate_rejected = code == CURLE_PEER_FAILED_VERIFICATION,
+              .files_unusable = code == CURLE_SSL_CERTPROBLEM || code == CURLE_SSL_CACERT_BADFILE};
     }
     constexpr curl_off_t kRetryAfterSecondsMax = 3600;
     long status = 0;
@@ -111,8 +112,8 @@ void Poster::Configure(Transfer& transfer) const {
   if (!options_.cert_file.empty()) {
     transfer.Set(CURLOPT_SSLCERT, options_.cert_file.c_str());
     transfer.Set(CURLOPT_SSLKEY, options_.key_file.c_str());
-    transfer.Set(CURLOPT_KEYPASSWD,
-                 "");  // OpenSSL would prompt for the password of an encrypted key.
+    // OpenSSL would prompt for the password of an encrypted key.
+    transfer.Set(CURLOPT_KEYPASSWD, "");
   }
 }
 

@@ -51,6 +51,7 @@ struct PostOutcome {
   std::string error{};                  // Without a status: the reason. Contains no credentials.
   std::string_view cause{};             // The same in a fixed text, without addresses or durations.
   bool certificate_rejected = false;    // The server's certificate could not be verified.
+  bool files_unusable = false;          // A TLS file of the options could not be loaded.
 };
 
 // Not thread-safe, except for Wake.

@@ -96,6 +96,11 @@ std::string DescribeFailure(const http::PostOutcome& outcome, bool tls) {
     return "the collector's certificate was rejected: check otlp_tls_ca_file and the host in "
            "otlp_endpoint";
   }
+  if (outcome.files_unusable) {
+    return outcome.error +
+           ": the TLS files of the exporter must be readable PEM files, and the key must match the "
+           "certificate";
+  }
   // With TLS 1.3, a server rejects a client certificate after the client has finished its
   // handshake.
   return Concat({"no response from the collector: ", outcome.cause,

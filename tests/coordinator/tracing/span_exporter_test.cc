@@ -4,6 +4,9 @@
 #include <gmock/gmock.h>
 #include <sys/stat.h>
 
+#include <cstdlib>
+#include <limits>
+
 #include "base/socket/sockets.h"
 #include "tests/coordinator/tracing/ended_transactions.h"
 #include "tests/support/monitoring/span_collector.h"
@@ -249,6 +252,22 @@ TEST(CollectorRequestTest, OpenSslsVariableNamesTheSystemAuthorities) {
   ::unsetenv("SSL_CERT_FILE");
   ASSERT_TRUE(answer.ok()) << answer.status().ToString();
   EXPECT_EQ(answer->status, 200);
+}
+
+TEST(CollectorRequestTest, AnUnusableKeyFileIsNamed) {
+  const auto ours = test_support::PathsOf(test_support::TestCertificates(), "node");
+  const SpanCollector collector(ours);
+  Collector client(ParseCollectorUrl(collector.url()).value(),
+                   {.tls = {ours.ca_file, ours.cert_file, "missing.key"}});
+  EXPECT_THAT(PostNoSpans(client).status().message(), testing::HasSubstr("missing.key"));
+}
+
+// OTEL_EXPORTER_OTLP_TIMEOUT=0 gives this timeout.
+TEST(CollectorRequestTest, TheLongestTimeoutIsAccepted) {
+  const SpanCollector collector;
+  Collector client(ParseCollectorUrl(collector.url()).value(), {});
+  const std::chrono::milliseconds longest{std::numeric_limits<int>::max()};
+  EXPECT_EQ(client.Post(OtlpBody({}, {}, {}), longest).value().status, 200);
 }
 
 TEST(CollectorRequestTest, ASilentCollectorTimesOut) {
