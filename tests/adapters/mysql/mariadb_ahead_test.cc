@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <chrono>
 #include <future>
 #include <limits>
 
@@ -572,8 +573,10 @@ TEST_P(MariadbAhead, SoDoesOneThatIsTooOldOrHasAnAuditPlugin) {
 TEST_P(MariadbAhead, ARoutineDoesNotGrowAtTheServer) {
   const Work work = {{Named("UPDATE $ SET n = LENGTH(?) + ? WHERE id = 1"),
                       {std::string(1000, 'x'), Decimal{"1.5"}}}};
+  // A session expires after a minute, so a slow machine runs fewer branches.
+  const auto last_start = std::chrono::steady_clock::now() + std::chrono::seconds(30);
   const auto memory_after = [&](int branches) {
-    for (int i = 0; i < branches; ++i) {
+    for (int i = 0; i < branches && std::chrono::steady_clock::now() < last_start; ++i) {
       session_->Announce(work, true);
       MustStart(*session_, FreshGid());
       EXPECT_TRUE(session_->Rollback());

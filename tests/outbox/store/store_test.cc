@@ -320,11 +320,15 @@ TEST_P(Outbox, TheRelaysWorkDoesNotGrowWithTheBacklog) {
   if (!postgres()) app_->Run("ALTER TABLE #outbox STATS_AUTO_RECALC = 0");
   app_->Send("k", "the only row in the statistics");
   app_->Run(analyze);
-  app_->Run(
-      "INSERT INTO #outbox (created_ms, payload_bytes, destination, id, token, operation,"
-      " action, headers, payload) SELECT 0, 1, 'bulk', CONCAT(n), CONCAT(n), 'confirm', '',"
-      " '', 'p' FROM " +
-      Numbers(200'000));
+  // One statement for all rows can exceed the session's timeout on a busy machine.
+  for (int first = 0; first < 200'000; first += 20'000) {
+    const std::string id = "CONCAT(n + " + std::to_string(first) + ")";
+    std::string insert =
+        "INSERT INTO #outbox (created_ms, payload_bytes, destination, id, token, operation,"
+        " action, headers, payload) SELECT 0, 1, 'bulk', ";
+    insert.append(id).append(", ").append(id).append(", 'confirm', '', '', 'p' FROM ");
+    app_->Run(insert + Numbers(20'000));
+  }
   Must(store_->Register({.name = "bulk", .message_bytes_max = 9}));
   auto owned = Must(resource_->OpenSqlSession());
   SqlSession& session = *owned;
