@@ -9,6 +9,9 @@ from abc import abstractmethod
 from contextlib import ExitStack
 from typing import Any, Callable, Dict, List, Optional
 
+from django.db import DatabaseError
+
+from .._integrations.django import query_caches
 from .._integrations.django.backend import block_observer
 from .._integrations.django.member import Membership, aborted
 from .._integrations.django.scope import BackendScope, TestScope, require_autocommit
@@ -66,7 +69,8 @@ class BackendBlocks(ViewBlocks):
             self._begin(database)
         elif scope is not None and scope.unused:
             if scope.wrappers + [database] == self._databases[:len(scope.wrappers) + 1]:
-                scope.attach(database.settings_dict[RESOURCE], database)
+                # The view's block ends before the outcome is known, so the scope needs its own.
+                scope.add(database.settings_dict[RESOURCE], database)
 
     def _begin(self, database: Any) -> None:
         self._expected &= not self._exact
@@ -85,6 +89,10 @@ class BackendBlocks(ViewBlocks):
         observing = block_observer.set(None)  # The commit hooks may begin blocks.
         try:
             block.__exit__(None, self._error() if outermost.rolled_back else None, None)
+        except BaseException as error:
+            if not isinstance(error, DatabaseError):
+                query_caches.abandon_outermost_block(outermost.wrapper.alias)
+            raise
         finally:
             block_observer.reset(observing)
 

@@ -1,9 +1,11 @@
 """Runs the suites that need Django settings of their own, each in a process."""
+import importlib.util
 import subprocess
 import sys
 from contextlib import ExitStack
 from pathlib import Path
 
+import pytest
 from assent_testkit.cluster import shared, unserved_mariadb
 
 HERE = Path(__file__).parent
@@ -46,6 +48,12 @@ def test_backends() -> None:
 
 def test_backends_on_the_other_drivers() -> None:
     run("django_other_drivers.py", ASSENT_TEST_DJANGO_SUITE="django_backend_suite.py")
+
+
+@pytest.mark.skipif(not importlib.util.find_spec("cachalot"),
+                    reason="only the default environment has these packages")
+def test_other_packages() -> None:
+    run("-m", "pytest", "django_packages_suite.py")
 
 
 def test_local_commits_with_a_binary_log() -> None:

@@ -48,13 +48,17 @@ class ScopeMixin(_Base):  # type: ignore[misc]
             self.membership.check()
 
     def get_autocommit(self) -> bool:
-        return self.membership is None and bool(super().get_autocommit())
+        if self.membership is None:
+            return bool(super().get_autocommit())
+        return not self.membership.block_has_begun
 
     def set_autocommit(self, autocommit: bool,
                        force_begin_transaction_with_broken_autocommit: bool = False) -> None:
         by_atomic = force_begin_transaction_with_broken_autocommit  # Only it sets the argument.
         if by_atomic and self.membership is None and (observer := block_observer.get()):
             observer(self)
+            if self.in_atomic_block:  # The scope has entered a block of its own.
+                return
         if self.membership is None:
             super().set_autocommit(autocommit, by_atomic)
             return
@@ -62,6 +66,8 @@ class ScopeMixin(_Base):  # type: ignore[misc]
         self.autocommit = autocommit
         if autocommit:
             self.membership.end_block()
+        else:
+            self.membership.block_has_begun = True
 
     def commit(self) -> None:
         if self.membership is None:

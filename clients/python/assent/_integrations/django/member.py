@@ -31,6 +31,7 @@ class Membership:
 
     used = False
     member: Optional[Member] = None  # Set once it is used and the unit exists.
+    block_has_begun = False  # Until then, Django must find the database in autocommit mode.
     rolled_back = False  # Django has rolled its outermost block back.
     rollback_requested = False  # By set_rollback(True).
     closed_first = False  # close() was the scope's first failure.

@@ -8,7 +8,9 @@ from typing import Any, Callable, Container, Dict, List, Optional, Tuple
 from django.conf import settings
 from django.db import DEFAULT_DB_ALIAS, DatabaseError, connection, connections, transaction
 from django.db.backends.base.base import BaseDatabaseWrapper
+from django.utils.connection import ConnectionDoesNotExist
 
+from ..._branch.scope import caller
 from ..._drivers.database_errors import Diagnosis
 from ..._generated.database_errors import Condition, Phase
 from ..._transaction.join import JoinCore
@@ -16,6 +18,7 @@ from ..._transaction.unit import Unit
 from ..._transport import background
 from ...errors import InvalidArgument
 from ...outcome import Outcome
+from . import query_caches
 from .backend import ScopeMixin
 from .member import Membership, aborted
 from .write_guard import RESOURCE, WriteGuard
@@ -36,6 +39,14 @@ def enter_atomic(stack: ExitStack, wrapper: Any) -> bool:
     except AssertionError:
         return False
     return True
+
+
+def _belongs_to_thread(wrapper: Any) -> bool:
+    """Django's atomic blocks can reach no other database object."""
+    try:
+        return connections[wrapper.alias] is wrapper
+    except ConnectionDoesNotExist:
+        return False
 
 
 def require_autocommit(wrapper: Any) -> None:
@@ -61,6 +72,7 @@ class Scope(ABC):
         self.source = source
         self.wrappers: List[Any] = []
         self._hooks: List[Tuple[Any, List[Any]]] = []  # Each database with its run_on_commit.
+        self._cache_hooks: List[Callable[[], None]] = []  # They precede the others.
         source.integrated = True
         self._guards = [
             WriteGuard(source, connections[alias], self.wrappers.__contains__)
@@ -90,7 +102,7 @@ class Scope(ABC):
         """Whether a database is marked for rollback, and Django would not raise an exception."""
 
     @abstractmethod
-    def _detach(self) -> None: ...
+    def _detach(self, kept: bool) -> None: ...
 
     def _check(self, wrapper: Any, failed: bool, depth: int) -> None:
         if self.unit.in_block:
@@ -103,10 +115,14 @@ class Scope(ABC):
                           "block")
 
     def _take_hooks(self, wrapper: Any) -> None:
+        cache_hook = query_caches.take_commit_hook(wrapper)
         hooks, wrapper.run_on_commit = wrapper.run_on_commit, []
         if isinstance(self.source, JoinCore):  # Its outcome comes later.
             self.unit.callbacks += [functools.partial(run_hook, entry[1]) for entry in hooks]
-        elif hooks:
+            return
+        if cache_hook is not None:
+            self._cache_hooks.append(cache_hook)
+        if hooks:
             self._hooks.append((wrapper, hooks))
 
     async def release(self, kept: bool) -> None:
@@ -115,8 +131,12 @@ class Scope(ABC):
     def _exit(self, kept: bool) -> None:
         for guard in self._guards:
             guard.remove()
-        self._detach()
-        for wrapper, hooks in self._hooks if kept else ():
+        self._detach(kept)
+        if not kept:
+            return
+        for hook in self._cache_hooks:
+            hook()
+        for wrapper, hooks in self._hooks:
             wrapper.run_on_commit = hooks
             wrapper.run_and_clear_commit_hooks()
 
@@ -128,6 +148,7 @@ class BackendScope(Scope):
     def __init__(self, source: Any, guard_writes: bool = True,
                  resources: Container[str] = ()) -> None:
         self._memberships: List[Membership] = []
+        self._blocks: List[Tuple[Membership, Any]] = []  # The Atomic objects that it has entered.
         super().__init__(source, guard_writes, resources)
 
     def _bind(self, unit: Unit) -> None:
@@ -175,10 +196,15 @@ class BackendScope(Scope):
         return membership
 
     def add(self, resource: str, wrapper: Any) -> None:
-        self.attach(resource, wrapper)
-        # The state of an outermost block. Its __exit__ could not end it inside another block.
-        wrapper.autocommit, wrapper.in_atomic_block, wrapper.commit_on_exit = False, True, True
-        wrapper.atomic_blocks = [transaction.atomic(wrapper.alias)]
+        membership = self.attach(resource, wrapper)
+        block = transaction.atomic(wrapper.alias)
+        if _belongs_to_thread(wrapper) and (self.source.pending or self.unit.owner is caller()):
+            block.__enter__()
+            self._blocks.append((membership, block))
+        else:  # The thread that ends the scope could not leave the block.
+            wrapper.set_autocommit(False)
+            wrapper.in_atomic_block = wrapper.commit_on_exit = True
+            wrapper.atomic_blocks = [block]
 
     def rolls_back_quietly(self) -> bool:
         failed = [one for one in self._memberships if one.failed]
@@ -197,6 +223,13 @@ class BackendScope(Scope):
         if self.unit.keyed and not self.unit.own and self._memberships:
             self._memberships[0].check()  # The key is logged only with a prepared branch.
         self._take_all_hooks()
+        if isinstance(self.source, JoinCore):
+            self.unit.callbacks[:0] = [functools.partial(run_hook, invalidate)
+                                       for invalidate in self._take_invalidations()]
+
+    def _take_invalidations(self) -> List[Callable[[], None]]:
+        return [invalidate for wrapper in self.wrappers if _belongs_to_thread(wrapper)
+                for invalidate in query_caches.take_invalidations(wrapper.alias)]
 
     def _take_all_hooks(self) -> None:
         """In the order of ATOMIC_REQUESTS."""
@@ -207,8 +240,35 @@ class BackendScope(Scope):
         for wrapper in hooked:
             self._take_hooks(wrapper)
 
-    def _detach(self) -> None:
+    def _detach(self, kept: bool) -> None:
+        invalidations = [] if kept else self._take_invalidations()
+        failures: List[BaseException] = []
+        self._leave_blocks(None if kept else aborted("the transaction was rolled back"), failures)
+        if failures:
+            raise failures[0]
+        if invalidations and self._may_have_changed_data():
+            for invalidate in invalidations:
+                invalidate()
+
+    def _may_have_changed_data(self) -> bool:
+        result = self.unit.result
+        return result is None or result.heuristic or not result.aborted
+
+    def _leave_blocks(self, error: Optional[Exception], failures: List[BaseException]) -> None:
+        """Each block ends inside the end of the previous one, and the members are detached inside
+        the last. Django therefore sends nothing, and a package that wraps Atomic.__exit__ can use
+        every database afterwards."""
+        while self._blocks:
+            membership, block = self._blocks.pop()
+            if _belongs_to_thread(membership.wrapper):
+                membership.wrapper.savepoint_ids = []  # Inner blocks may still be open.
+                membership.on_block_end = functools.partial(self._leave_blocks, error, failures)
+                try:
+                    block.__exit__(error and type(error), error, None)
+                except BaseException as failure:  # It must not disturb the other blocks.
+                    failures.append(failure)
         for one in self._memberships:
+            one.on_block_end = None
             wrapper = one.wrapper
             wrapper.in_atomic_block = False
             wrapper.atomic_blocks, wrapper.savepoint_ids, wrapper.run_on_commit = [], [], []
@@ -247,7 +307,7 @@ class TestScope(Scope):
                 self._take_hooks(wrapper)
         self._blocks.close()
 
-    def _detach(self) -> None:
+    def _detach(self, kept: bool) -> None:
         error = aborted("the transaction was rolled back")
         self._blocks.__exit__(type(error), error, None)
 
