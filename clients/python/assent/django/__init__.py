@@ -10,7 +10,7 @@
 These backends supersede the use of this package with Django's own backends, which remains
 supported but receives no new features.
 """
-from . import _own_backends
+from . import _own_backends, _system_checks
 from ._config import client
 from ._middleware import Middleware
 from ._transactions import atomic, join, run
@@ -18,3 +18,4 @@ from ._transactions import atomic, join, run
 __all__ = ["Middleware", "atomic", "client", "join", "run"]
 
 _own_backends.load_before_first_connection()
+_system_checks.register()

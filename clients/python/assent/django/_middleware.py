@@ -20,7 +20,9 @@ from ..errors import Aborted
 from . import _own_backends
 from ._checks import check_with_middleware
 from ._config import databases, is_test_mode, uses_scopes
-from ._requests import BackendBlocks, SavepointBlocks, TestModeBlocks, ViewBlocks, fail
+from ._enclosing import adopt_block_of_middleware, mark_blocks_of_middleware
+from ._requests import (BackendBlocks, EnclosedBlocks, SavepointBlocks, TestModeBlocks, ViewBlocks,
+                        fail)
 from ._transactions import join
 
 
@@ -85,6 +87,7 @@ class Middleware:
         view = request._assent_view
         exempt = private.DJANGO_NON_ATOMIC.find(function, ())
         found = databases(None)
+        mark_blocks_of_middleware(view.stack, found.values())
         atomic = {resource: one for resource, one in found.items()
                   if one.settings_dict["ATOMIC_REQUESTS"] and one.alias not in exempt}
         if not atomic:
@@ -103,7 +106,8 @@ class Middleware:
         elif is_test_mode():
             view.blocks = TestModeBlocks(*arguments)
         elif scoped:
-            view.blocks = BackendBlocks(*arguments)
+            block = adopt_block_of_middleware(atomic.values(), options)
+            view.blocks = EnclosedBlocks(block, *arguments) if block else BackendBlocks(*arguments)
         else:
             view.blocks = _own_backends.load().RequestBlocks(*arguments)
         view.blocks.watch()

@@ -9,16 +9,12 @@ from abc import abstractmethod
 from contextlib import ExitStack
 from typing import Any, Callable, Dict, List, Optional
 
-from django.db import DatabaseError
-
-from .._integrations.django import query_caches
-from .._integrations.django.backend import block_observer
-from .._integrations.django.member import Membership, aborted
-from .._integrations.django.scope import BackendScope, TestScope, require_autocommit
+from .._integrations.django.member import aborted
+from .._integrations.django.scope import TestScope, require_autocommit
 from .._integrations.django.write_guard import RESOURCE
 from .._transaction.unit import Unit
 from ._config import client
-from ._transactions import OutermostScope
+from ._outermost import BlockScope
 
 
 def wrap_on_instance(stack: ExitStack, database: Any, method: str,
@@ -56,7 +52,7 @@ class ViewBlocks:
 class BackendBlocks(ViewBlocks):
     """With Assent's backend, the blocks are the members of a scope."""
 
-    _scope: Optional[BackendScope] = None
+    _block: Optional[BlockScope] = None
 
     def watch(self) -> None:
         for database in self._databases:
@@ -64,37 +60,15 @@ class BackendBlocks(ViewBlocks):
 
     def observe(self, database: Any) -> None:
         """An outermost block begins."""
-        scope = self._scope
-        if scope is None and self._expected and database is self._databases[0]:
-            self._begin(database)
-        elif scope is not None and scope.unused:
+        if self._block is None or self._block.ended:
+            if self._expected and database is self._databases[0]:
+                self._expected &= not self._exact
+                self._block = BlockScope(self._options, lambda scope: scope.attach(
+                    database.settings_dict[RESOURCE], database))
+        elif (scope := self._block.scope).unused:
             if scope.wrappers + [database] == self._databases[:len(scope.wrappers) + 1]:
                 # The view's block ends before the outcome is known, so the scope needs its own.
                 scope.add(database.settings_dict[RESOURCE], database)
-
-    def _begin(self, database: Any) -> None:
-        self._expected &= not self._exact
-        self._outer_error = sys.exc_info()[1]
-        block = OutermostScope(self._options, guard_writes=False)
-        try:
-            membership = block.scope.attach(database.settings_dict[RESOURCE], database)
-        except BaseException as error:
-            block.__exit__(None, error, None)
-            raise
-        self._scope = block.scope
-        membership.on_block_end = functools.partial(self._end, block, membership)
-
-    def _end(self, block: OutermostScope, outermost: Membership) -> None:
-        self._scope = outermost.on_block_end = None
-        observing = block_observer.set(None)  # The commit hooks may begin blocks.
-        try:
-            block.__exit__(None, self._error() if outermost.rolled_back else None, None)
-        except BaseException as error:
-            if not isinstance(error, DatabaseError):
-                query_caches.abandon_outermost_block(outermost.wrapper.alias)
-            raise
-        finally:
-            block_observer.reset(observing)
 
 
 class SavepointBlocks(ViewBlocks):
@@ -145,6 +119,43 @@ class SavepointBlocks(ViewBlocks):
 
     def _block_has_ended(self) -> None:
         self._expected &= not self._exact
+
+
+class EnclosedBlocks(SavepointBlocks):
+    """The scope belongs to a middleware's block. As without Assent, the middleware can continue
+    after a failed view, provided that the savepoints have undone all of the view's work."""
+
+    def __init__(self, block: BlockScope, *arguments: Any) -> None:
+        super().__init__(*arguments)
+        self._block = block
+        self._undone: List[Any] = []
+        self._intended = False  # The view has raised an exception or called set_rollback(True).
+
+    def watch(self) -> None:
+        for database in self._databases:
+            if database not in self._block.scope.wrappers:
+                self._block.scope.add(database.settings_dict[RESOURCE], database)
+        super().watch()
+
+    def _running(self) -> bool:
+        return self._expected and not self._block.ended
+
+    def _note_rollback(self, database: Any) -> None:
+        self._undone.append(database)
+        self._intended |= self._error() is not None or database.membership.rollback_requested
+
+    def _block_has_ended(self) -> None:
+        super()._block_has_ended()
+        undone, self._undone = self._undone, []
+        if not undone:
+            return
+        scope = self._block.scope
+        if scope.is_undone_by(undone):
+            scope.unit.callbacks.clear()
+        elif self._intended:
+            self._block.outermost.wrapper.set_rollback(True)
+        else:
+            fail(scope.unit, f"the view's changes to {undone[0].alias!r} were rolled back")
 
 
 class SurroundedBlocks(SavepointBlocks):

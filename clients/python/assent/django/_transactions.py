@@ -2,58 +2,26 @@
 import functools
 import inspect
 from contextlib import ExitStack, contextmanager
-from typing import (Any, Callable, Container, Dict, Iterator, List, Optional, TypeVar, cast,
-                    overload)
-
-from django.db import IntegrityError
+from typing import Any, Callable, Dict, Iterator, List, Optional, TypeVar, cast, overload
 
 from .._branch import scope as context
 from .._branch.patching import returns_coroutine
-from .._drivers.local import is_interruption
 from .._integrations.django.backend import ScopeMixin
-from .._integrations.django.errors import also, as_django_error, django_cause
 from .._integrations.django.member import aborted
-from .._integrations.django.scope import BackendScope, enter_atomic, scope_of
+from .._integrations.django.scope import enter_atomic
 from .._transaction import running
-from .._transaction.pending import PendingUnit
 from .._transaction.unit import Unit
 from .._values import private
 from ..client import Transaction
 from ..context import Carrier
-from ..errors import Aborted, InvalidArgument, OutcomeUnknown
+from ..errors import InvalidArgument
 from . import _own_backends
 from ._config import Aliases, client, databases, is_test_mode, resources, uses_scopes
+from ._enclosing import adopt_block_of_middleware
+from ._outermost import OutermostScope, django_errors, end_if_marked
 
 T = TypeVar("T")
 Function = TypeVar("Function", bound=Callable[..., Any])
-
-
-@contextmanager
-def django_errors() -> Iterator[None]:
-    try:
-        yield
-    except Aborted as error:
-        wrappers = databases(None).values()
-        converted = as_django_error(error, wrappers)
-        if not uses_scopes(wrappers):  # Programs on Django's own backends catch Aborted.
-            violated = isinstance(converted, IntegrityError)
-            converted = also(error, IntegrityError) if violated else error
-        if converted is error:
-            raise
-        raise converted.with_traceback(error.__traceback__) from converted.__cause__
-    except OutcomeUnknown as error:
-        wrappers = databases(None).values()
-        lost = None if error.gtrid or not uses_scopes(wrappers) else django_cause(error, wrappers)
-        if lost is None or is_interruption(lost):
-            raise
-        raise lost from lost.__cause__  # As without Assent: no coordinator knows more.
-
-
-def end_if_marked(tx: Transaction) -> None:
-    """Rolls back without an exception where an atomic block would."""
-    scope = scope_of(tx._core)
-    if scope is not None and scope.rolls_back_quietly():
-        tx.rollback()
 
 
 def _idle_databases(using: Aliases) -> Dict[str, Any]:
@@ -69,10 +37,18 @@ def _transaction_options(using: Aliases, options: Dict[str, Any]) -> Dict[str, A
     return dict(connections=found, **options)
 
 
+def _surrounding_unit(using: Aliases, options: Dict[str, Any]) -> Optional[Unit]:
+    if not context.units() and not is_test_mode():
+        inherited = {name: options[name] for name in ("label", "isolation") if options.get(name)}
+        adopt_block_of_middleware(databases(using).values(), inherited)
+    unit = running.unit()
+    return None if unit is None or unit.sealed else unit
+
+
 @contextmanager
 def _block(using: Aliases, options: Dict[str, Any]) -> Iterator[Transaction]:
-    unit = running.unit()
-    if unit is None or unit.sealed:
+    unit = _surrounding_unit(using, options)
+    if unit is None:
         with django_errors(), client().transaction(**_transaction_options(using, options)) as tx:
             yield tx
             end_if_marked(tx)
@@ -117,52 +93,13 @@ def _savepoints(unit: Unit, found: Dict[str, Any]) -> Iterator[None]:
                               "of another service or of an agent"))
 
 
-class _PendingTransaction(Transaction):
-    def __init__(self, pending: PendingUnit) -> None:
-        self._pending = pending
-
-    @property
-    def _core(self) -> Unit:  # type: ignore[override]
-        return self._pending.resolve()
-
-
-class OutermostScope:
-    """A transaction over Assent's backends. Its caller adds the databases to `scope`."""
-
-    def __init__(self, options: Dict[str, Any], guard_writes: bool,
-                 resources: Container[str] = ()) -> None:
-        self.tx: Transaction
-        source: Any
-        if options.keys() <= {"label"} and not Unit.observers:
-            source = PendingUnit(client()._shared, options.get("label", ""))
-            self.tx = source.public = _PendingTransaction(source)
-            context.enter(source)
-        else:
-            options = {"local_first": True, **options}
-            with django_errors():
-                self.tx = client().transaction(**options).__enter__()
-            source = self.tx._core
-        self.scope = BackendScope(source, guard_writes, resources)
-
-    def __exit__(self, _type: object, error: Optional[BaseException], _traceback: object) -> None:
-        context.leave(self.scope.source)
-        if error is None and self.scope.commit_if_pending():
-            return
-        with django_errors():
-            try:
-                if error is None:
-                    end_if_marked(self.tx)
-            finally:
-                self.tx.__exit__(None, error, None)
-                self.scope.source.kept = self.tx._core.kept
-
-
 def _begin_on_backends(using: Aliases, options: Dict[str, Any]) -> Optional[OutermostScope]:
     """The short way for the most common block. None if it does not apply."""
     if options.keys() - {"label"} or context.units() or is_test_mode():
         return None
     found = databases(using)
-    if not found or not all(isinstance(one, ScopeMixin) for one in found.values()):
+    if not found or not all(isinstance(one, ScopeMixin) and not one.in_atomic_block
+                            for one in found.values()):
         return None
     block = OutermostScope(options, True, found)
     try:
@@ -233,8 +170,7 @@ def run(work: Callable[[Transaction], T], *, using: Aliases = None, retry_for: f
         **options: Any) -> T:
     """Calls work(tx) as in atomic(), and retries after transient errors as Client.run does. Inside
     another Assent transaction, only that transaction can be retried."""
-    unit = running.unit()
-    if unit is not None and not unit.sealed:
+    if _surrounding_unit(using, options) is not None:
         with _block(using, options) as tx:
             return work(tx)
 

@@ -22,7 +22,7 @@ from django.core.handlers.wsgi import WSGIHandler
 from django.db import (DatabaseError, IntegrityError, InterfaceError, OperationalError, connections,
                        transaction)
 from django.db.utils import load_backend
-from django.http import HttpResponse
+from django.http import Http404, HttpResponse
 from django.test import AsyncClient, Client, override_settings
 from django.urls import path
 from entries import SESSION_ID, EntriesTest, execute, insert, require, sample
@@ -61,6 +61,20 @@ def view(request: Any) -> Any:
 def in_scope(get_response: Any) -> Any:
     """A middleware."""
     return assent.django.atomic(lambda request: get_response(request))
+
+
+def in_atomic(get_response: Any) -> Any:
+    """A middleware that does its own work in the view's transaction, as django-reversion's does."""
+    def respond(request: Any) -> Any:
+        with transaction.atomic(alias := request.META["HTTP_ALIAS"]):
+            if "HTTP_BEFORE" in request.META:
+                add("before", [alias])
+            response = get_response(request)
+            if not transaction.get_rollback(alias):
+                add(request.META["HTTP_AFTER"], [alias])
+            return response
+
+    return respond
 
 
 urlpatterns = [path("", view)]
@@ -405,6 +419,14 @@ class Promoted(BackendTest):
             assent.django.atomic(add)("b")
         self.assert_kept("a b", "a b")
 
+    def test_database_object_that_django_does_not_know(self) -> None:
+        default = connections["default"]
+        with closing(default.copy()) as other, transaction.atomic():
+            with self.client.transaction(connections={"bank_pg": other}):
+                execute(other, insert("a"))
+            self.assertEqual((other.in_atomic_block, default.in_atomic_block), (False, True))
+        self.assert_kept("a", "")
+
     def test_nesting_alone_is_not_a_scope(self) -> None:
         with suppress(ZeroDivisionError), transaction.atomic("stock"):
             transaction.atomic(add)("a")
@@ -555,6 +577,110 @@ class Promoted(BackendTest):
             with mock.patch(f"{__name__}.action", lambda: list(map(add, values))):
                 self.assertEqual(asyncio.run(client.get("/")).status_code, status)
         self.assert_kept("a", "a")
+
+
+class BlockOfMiddleware(BackendTest):
+    ORDERS = ([f"{__name__}.in_atomic", *settings["MIDDLEWARE"]],
+              [*settings["MIDDLEWARE"], f"{__name__}.in_atomic"])
+
+    def setUp(self) -> None:
+        super().setUp()
+        self.enterContext(override_settings(MIDDLEWARE=self.ORDERS[1]))
+
+    def post(self, work: Callable[[], Any], alias: str = "default", after: str = "after",
+             **headers: str) -> int:
+        return post(work, HTTP_ALIAS=alias, HTTP_AFTER=after, **headers)
+
+    def test_commits_and_rolls_back_with_the_view(self) -> None:
+        for order in self.ORDERS:
+            for alias in ALIASES:
+                EntriesTest.setUp(self)
+                with override_settings(MIDDLEWARE=order):
+                    self.assertEqual(self.post(lambda: add("undone"), alias, after="undone"), 500)
+                    self.assertEqual(self.post(lambda: add("a"), alias), 201)
+                self.assert_kept(*("a after" if one == alias else "a" for one in ALIASES))
+
+    def test_one_database_stays_local(self) -> None:
+        handles: List[Any] = []
+        for alias in ALIASES:
+            self.assertEqual(self.post(lambda: handles.append(assent.current()), alias), 201)
+        self.assertEqual([(str(tx.result), tx.gtrid) for tx in handles], [("COMMITTED", "")] * 2)
+        self.assert_kept("after", "after")
+
+    def test_middleware_continues_after_a_failed_view(self) -> None:
+        def work() -> None:
+            add("undone")
+            assent.current().on_commit(hook)
+            transaction.on_commit(hook)
+            raise Http404
+
+        hook = mock.Mock()
+        self.assertEqual([self.post(work, alias) for alias in ALIASES], [404, 404])
+        hook.assert_not_called()
+        self.assert_kept("after", "after")
+
+    def test_view_is_not_kept_in_part(self) -> None:
+        def request_rollback() -> None:
+            add("undone")
+            transaction.set_rollback(True, marked)
+
+        def swallow() -> None:
+            add("undone")
+            with suppress(IntegrityError):
+                add("undone", [marked])
+
+        def call() -> None:
+            with override_settings(MIDDLEWARE=settings["MIDDLEWARE"]):
+                self.assertEqual(call_service(lambda: add("undone")), 201)
+            raise Http404
+
+        for alias in ALIASES:
+            for marked in ALIASES:
+                self.assertEqual(self.post(request_rollback, alias), 201)
+                self.assertEqual(self.post(swallow, alias), 500)
+            self.assertEqual(self.post(call, alias), 404)
+        self.assert_kept("", "")
+
+    def test_block_that_has_used_its_database(self) -> None:
+        work = mock.Mock()
+        self.assertEqual(self.post(lambda: add("undone"), after="undone", HTTP_BEFORE="1"), 500)
+        self.assertEqual(self.post(lambda: add("a"), HTTP_BEFORE="1"), 201)
+        self.assertEqual(self.post(work, "stock", HTTP_BEFORE="1"), 500)
+        work.assert_not_called()
+        self.assert_kept("a after before", "a after before")  # The middleware itself succeeds.
+
+    def test_join_must_surround_the_block(self) -> None:
+        def serve(header: str) -> int:
+            with closing(connections["default"]), closing(connections["stock"]):
+                return self.post(lambda: add("a"), after=after, HTTP_ASSENT_TRANSACTION=header)
+
+        for order, after in zip(self.ORDERS, ("refused", "joined")):
+            with suppress(assent.Aborted), assent.django.atomic() as tx:
+                with override_settings(MIDDLEWARE=order), ThreadPoolExecutor(1) as pool:
+                    status = pool.submit(serve, tx.headers()[assent.HEADER]).result()
+            self.assertEqual(status == 201, after == "joined")
+        self.assert_kept("a joined refused", "a")
+
+    def test_explicit_scope_takes_part(self) -> None:
+        for alias in ALIASES:
+            connections[alias].settings_dict["ATOMIC_REQUESTS"] = False
+        for alias in ALIASES:
+            self.assertEqual(self.post(lambda: assent.django.atomic(add)("undone"), alias,
+                                       after="undone"), 500)
+            self.assertEqual(self.post(lambda: assent.django.run(
+                lambda _: add(alias), **SERIALIZABLE), alias), 201)
+        self.assertEqual(self.post(lambda: assent.django.run(str, **SERIALIZABLE), after="x",
+                                   HTTP_BEFORE="1"), 500)
+        self.assert_kept("after before default stock x", "after default stock")
+
+    def test_under_asgi(self) -> None:
+        client = AsyncClient(raise_request_exception=False)
+        for after, status in (("a", 500), ("after", 201)):
+            request = client.request(method="GET", path="/", headers=[
+                (b"host", b"testserver"), (b"alias", b"default"), (b"after", after.encode())])
+            with mock.patch(f"{__name__}.action", lambda: add("a")):
+                self.assertEqual(asyncio.run(request).status_code, status)
+        self.assert_kept("a after", "a")
 
 
 class Services(BackendTest):

@@ -1,7 +1,9 @@
-"""Assent's backends with packages that observe Django's transactions. test_django_processes.py
-runs it."""
+"""Assent's backends with packages that observe Django's transactions or choose by ENGINE.
+test_django_processes.py runs it."""
+import io
+import unittest
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import contextmanager, suppress
+from contextlib import contextmanager, redirect_stdout, suppress
 from queue import Queue
 from typing import TYPE_CHECKING, Any, Callable, Iterator, List
 from unittest import mock
@@ -9,18 +11,22 @@ from unittest import mock
 import assent
 import django_setup
 from assent_testkit.timeouts import HANG_TIMEOUT
+from django.apps import apps
+from django.core import checks
 from django.core.cache import cache
-from django.db import IntegrityError, connections, transaction
-from django.http import HttpResponse
+from django.core.management import call_command
+from django.db import IntegrityError, NotSupportedError, connections, transaction
+from django.http import Http404, HttpResponse
 from django.test import Client, override_settings
 from django.urls import path
-from entries import EntriesTest, execute, require
+from entries import EntriesTest, execute, require, sample
 
 if TYPE_CHECKING:
     import assent.django
 
 ALIASES = ("default", "stock")
 ASSENT = "assent.django.Middleware"
+REVERSION = "reversion.middleware.RevisionMiddleware"
 Work = Callable[[], Any]
 
 
@@ -29,13 +35,17 @@ def absent_redis() -> Any:
     return mock.Mock(**{"info.return_value": {"redis_version": "7"}, "get.return_value": None})
 
 
+DATABASES = {alias: django_setup.database(vendor, "assent.django.backends", ATOMIC_REQUESTS=True)
+             for alias, vendor in zip(ALIASES, ("postgresql", "mysql"))}
+DATABASES["default"]["OPTIONS"] = {"options": "-c search_path=packages,public"}
+ENGINE_SETTINGS: Any = {}
+exec(sample("DBBACKUP", "django"), {}, ENGINE_SETTINGS)
 Entry = django_setup.configure(
-    __name__, ASSENT=django_setup.servers(), MIDDLEWARE=[ASSENT],
-    INSTALLED_APPS=["cachalot", "cacheops"], CACHALOT_DATABASES=ALIASES,
+    __name__, ASSENT=django_setup.servers(), MIDDLEWARE=[ASSENT], DATABASES=DATABASES,
+    INSTALLED_APPS=["django.contrib.auth", "django.contrib.contenttypes", "cachalot", "cacheops",
+                    "dbbackup", "django_extensions", "procrastinate.contrib.django", "reversion"],
     CACHEOPS={"shop.*": {"ops": (), "timeout": 60}}, CACHEOPS_REDIS={},
-    CACHEOPS_CLIENT_CLASS=f"{__name__}.absent_redis",
-    DATABASES={alias: django_setup.database(vendor, "assent.django.backends", ATOMIC_REQUESTS=True)
-               for alias, vendor in zip(ALIASES, ("postgresql", "mysql"))})
+    CACHEOPS_CLIENT_CLASS=f"{__name__}.absent_redis", **ENGINE_SETTINGS)
 require("assent.django")
 other_thread = ThreadPoolExecutor(1)
 action: Work = list  # What the view does.
@@ -91,7 +101,13 @@ def in_block(work: Work) -> None:
 
 
 def in_run(work: Work) -> None:
-    assent.django.run(lambda _: work())
+    def attempt(_: Any) -> None:
+        work()
+
+    assent.django.run(attempt)
+
+
+SCOPES: List[Callable[[Work], Any]] = [in_block, in_run, post]
 
 
 @contextmanager
@@ -137,7 +153,7 @@ class QueryCaches(EntriesTest):
             end()
 
         ends: List[Work] = [lambda: 1 / 0, lambda: transaction.set_rollback(True)]
-        for scope in (in_block, in_run, post):
+        for scope in SCOPES:
             for end in ends:
                 with suppress(ZeroDivisionError):
                     scope(work)
@@ -150,7 +166,7 @@ class QueryCaches(EntriesTest):
             self.assert_published()
             transaction.on_commit(lambda: counts.append(self.cacheops.qsize()))
 
-        for scope in (in_block, in_run, post):
+        for scope in SCOPES:
             for aliases in (ALIASES, ALIASES[:1], ALIASES[1:]):
                 counts: List[int] = []
                 self.assertIn(scope(work), (None, 201))
@@ -214,3 +230,106 @@ class QueryCaches(EntriesTest):
         self.addCleanup(assent.django.client.cache_clear)
         in_block(lambda: add("a", ["default"]))
         self.assert_published(["a"])
+
+
+class WithTables(EntriesTest):
+    """The tables of the packages are in a schema of their own."""
+
+    def setUp(self) -> None:
+        super().setUp()
+        execute(self.pg, "CREATE SCHEMA packages")
+        self.addCleanup(execute, self.pg, "DROP SCHEMA packages CASCADE")
+
+    def test_reversion(self) -> None:
+        def work(name: str) -> None:
+            group.objects.create(name=name)
+            add(name, ["stock"])
+            if name == "missing":
+                raise Http404
+
+        with connections["default"].schema_editor() as editor:
+            for label in ("contenttypes", "auth", "reversion"):
+                for model in apps.get_app_config(label).get_models():
+                    editor.create_model(model)
+        group = require("reversion").register(apps.get_model("auth.Group"))
+        for name, order in (("a", [REVERSION, ASSENT]), ("b", [ASSENT, REVERSION])):
+            with override_settings(MIDDLEWARE=order):
+                self.assertEqual([post(lambda: work(name)), post(lambda: work("missing"))],
+                                 [201, 404])
+        with override_settings(MIDDLEWARE=[ASSENT, REVERSION]):
+            for name in ("undone", "c"):
+                with assent.django.atomic():
+                    self.assertEqual(call_service(lambda: work(name)), 201)
+                    transaction.set_rollback(name == "undone")
+        with override_settings(MIDDLEWARE=[ASSENT, REVERSION]), \
+                mock.patch(f"{REVERSION}.atomic", False):
+            self.assertEqual(post(lambda: work("d")), 201)
+        self.assert_kept("", "a b c d")
+        self.assertEqual(execute(self.pg, "SELECT object_repr FROM packages.reversion_version "
+                                          "ORDER BY id"), ["a", "b", "c", "d"])
+
+    def test_procrastinate(self) -> None:
+        def work(value: str, keep: bool = True) -> None:
+            app.configure_task("send_mail").defer(value=value)
+            add(value, ["stock"])
+            transaction.set_rollback(not keep)
+
+        app = require("procrastinate.contrib.django").app
+        default = connections["default"]
+        execute(default, app.schema_manager.get_schema())
+        self.assertRaisesRegex(NotSupportedError, "NOTIFY", in_block, lambda: work("refused"))
+        migration: Any = {}
+        exec(sample("procrastinate", "django"), {"migrations": require("django.db.migrations")},
+             migration)
+        execute(default, migration["operations"][0].sql)
+        in_block(lambda: work("undone", keep=False))
+        in_block(lambda: work("a"))
+        self.assert_kept("", "a")
+        self.assertEqual(execute(default, "SELECT args->>'value' FROM procrastinate_fetch_job_v2("
+                                          "NULL, NULL)"), ["a"])
+        self.assertEqual(execute(default, "SELECT count(*) FROM procrastinate_jobs"), [1])
+
+
+class SystemChecks(unittest.TestCase):
+    def warnings(self, without: str = "", **changes: Any) -> List[Any]:
+        with override_settings(**changes, **{name: () for name in without.split()}):
+            found = [one for one in checks.run_checks(tags=[checks.Tags.compatibility])
+                     if one.id.startswith("assent.")]
+        self.assertLessEqual({one.level for one in found}, {checks.WARNING})
+        return found
+
+    def test_each_missing_setting_is_named(self) -> None:
+        self.assertEqual(self.warnings(), [])
+        for name, value in ENGINE_SETTINGS.items():
+            found = self.warnings(without=name)
+            self.assertEqual(len(found), len(value), name)
+            for warning, engine in zip(found, value):
+                self.assertIn(name, warning.hint)
+                self.assertIn(f"{engine!r}: {value[engine]!r}" if isinstance(value, dict) else
+                              engine, warning.hint)
+        with mock.patch.object(apps, "is_installed", lambda _: False):
+            self.assertEqual(self.warnings(without=" ".join(ENGINE_SETTINGS)), [])
+
+    def test_other_settings_have_the_same_effect(self) -> None:
+        connectors = {alias: {"CONNECTOR": "shop.Connector"} for alias in ALIASES}
+        self.assertEqual(self.warnings("DBBACKUP_CONNECTOR_MAPPING",
+                                       DBBACKUP_CONNECTORS=connectors), [])
+        others: Any = {"CACHALOT_DATABASES": ALIASES}, {"CACHALOT_USE_UNSUPPORTED_DATABASE": True}
+        for other in others:
+            self.assertEqual(self.warnings("CACHALOT_ADDITIONAL_SUPPORTED_DATABASES", **other), [])
+
+    def test_the_settings_work(self) -> None:
+        self.assertEqual(require("cachalot.settings").cachalot_settings.CACHALOT_DATABASES,
+                         set(ALIASES))
+        for alias, connector in zip(ALIASES, ("PgDumpBinaryConnector", "MysqlDumpConnector")):
+            self.assertEqual(type(require("dbbackup.db.base").get_connector(alias)).__name__,
+                             connector)
+        for alias, scheme in zip(ALIASES, ("postgresql://", "mysql://")):
+            with redirect_stdout(output := io.StringIO()):
+                call_command("sqldsn", database=alias, style="uri")
+            self.assertIn(scheme, output.getvalue())
+
+    def test_order_of_the_middleware(self) -> None:
+        self.assertEqual(self.warnings(MIDDLEWARE=[ASSENT, REVERSION]), [])
+        self.assertEqual([one.id for one in self.warnings(MIDDLEWARE=[REVERSION, ASSENT])],
+                         ["assent.W004"])

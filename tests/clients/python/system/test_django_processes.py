@@ -2,10 +2,10 @@
 import importlib.util
 import subprocess
 import sys
+import unittest
 from contextlib import ExitStack
 from pathlib import Path
 
-import pytest
 from assent_testkit.cluster import shared, unserved_mariadb
 
 HERE = Path(__file__).parent
@@ -50,8 +50,7 @@ def test_backends_on_the_other_drivers() -> None:
     run("django_other_drivers.py", ASSENT_TEST_DJANGO_SUITE="django_backend_suite.py")
 
 
-@pytest.mark.skipif(not importlib.util.find_spec("cachalot"),
-                    reason="only the default environment has these packages")
+@unittest.skipUnless(importlib.util.find_spec("cachalot"), "only the default environment has them")
 def test_other_packages() -> None:
     run("-m", "pytest", "django_packages_suite.py")
 

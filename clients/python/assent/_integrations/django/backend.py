@@ -20,6 +20,8 @@ block_observer: ContextVar[Optional[Callable[[Any], None]]] = ContextVar("assent
 class ScopeMixin(_Base):  # type: ignore[misc]
     membership: Optional[Membership] = None
     driver_connection: Any = None
+    block_predates_request = False
+    in_block_of_middleware = False  # The outermost block began in the request, before the view.
 
     @property
     def connection(self) -> Any:

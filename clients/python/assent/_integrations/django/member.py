@@ -20,10 +20,25 @@ from .loans import loan_of
 _BLOCK_STATE = ("autocommit", "in_atomic_block", "savepoint_ids", "atomic_blocks", "needs_rollback",
                 "run_on_commit")
 _IDLE, _OPEN, _UNKNOWN = 0, 2, 4  # PGTransactionStatusType
+_TRANSACTION_IN_PROGRESS = 1568  # ER_CANT_CHANGE_TX_CHARACTERISTICS
 
 
 def aborted(message: str) -> Aborted:
     return Aborted(message, abort=Abort(AbortCause.CLIENT_ROLLBACK, message=message))
+
+
+def has_begun(wrapper: Any) -> bool:
+    """Whether a statement has begun the transaction of an atomic block that is outside a scope."""
+    if wrapper.vendor == "postgresql":
+        return bool(wrapper.connection.info.transaction_status != _IDLE)
+    try:
+        with wrapper.wrap_database_errors:  # MySQL has no variable that tells it.
+            wrapper.connection.query("SET TRANSACTION READ WRITE")
+    except db.Error as error:
+        if error.args[:1] != (_TRANSACTION_IN_PROGRESS,):
+            raise
+        return True
+    return False
 
 
 class Membership:
@@ -76,7 +91,11 @@ class Membership:
             self.on_block_end()
 
     def attach(self) -> None:
-        self._set_driver_autocommit(False)
+        self.block_has_begun = self.wrapper.in_atomic_block
+        if not self.block_has_begun:
+            self._set_driver_autocommit(False)
+        elif not self._postgresql:
+            self._send("SET autocommit = 1")  # As in any scope: XA START begins the transaction.
         self.wrapper.membership = self
         self.wrapper.execute_wrappers.insert(0, self._execute)  # Django pops others from the end.
 

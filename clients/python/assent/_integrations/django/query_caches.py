@@ -26,7 +26,12 @@ def take_commit_hook(wrapper: Any) -> Optional[Action]:
     if len(others) == len(wrapper.run_on_commit):
         return None
     wrapper.run_on_commit = others
-    return lambda: levels.commit() if levels else None
+
+    def commit() -> None:
+        if levels:
+            levels.commit()
+
+    return commit
 
 
 def take_invalidations(alias: str) -> List[Action]:

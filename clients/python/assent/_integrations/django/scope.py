@@ -55,8 +55,8 @@ def require_autocommit(wrapper: Any) -> None:
         raise InvalidArgument(
             f"the database {wrapper.alias!r} is already in an atomic block: make the Assent "
             "transaction the outermost one. With ATOMIC_REQUESTS, install "
-            "assent.django.Middleware, and let no middleware run the view in transaction.atomic. "
-            "In a TestCase, set ASSENT['TEST_MODE']")
+            "assent.django.Middleware, and list it before any middleware that runs the view in "
+            "transaction.atomic. In a TestCase, set ASSENT['TEST_MODE']")
     connected = wrapper.connection is not None
     if not (wrapper.autocommit if connected else wrapper.settings_dict["AUTOCOMMIT"]):
         raise InvalidArgument(f"the database {wrapper.alias!r} is not in autocommit mode: end its "
@@ -189,6 +189,11 @@ class BackendScope(Scope):
         """For a database whose outermost atomic block is about to begin."""
         require_autocommit(wrapper)
         wrapper.closed_in_transaction = wrapper.needs_rollback = False
+        return self.adopt(resource, wrapper)
+
+    def adopt(self, resource: str, wrapper: Any) -> Membership:
+        """Also for a database whose outermost block has begun. On MariaDB and MySQL, that block
+        must not have sent a statement."""
         membership = Membership(self.source, resource, wrapper, self._memberships)
         membership.attach()
         self._memberships.append(membership)
@@ -205,6 +210,14 @@ class BackendScope(Scope):
             wrapper.set_autocommit(False)
             wrapper.in_atomic_block = wrapper.commit_on_exit = True
             wrapper.atomic_blocks = [block]
+
+    def is_undone_by(self, wrappers: List[Any]) -> bool:
+        """Whether all work so far was in these databases, and the scope can continue."""
+        unit = self.unit
+        return (not (unit.failed or unit.exported) and unit.agent_work.empty and
+                len(unit.own) == sum(one.used for one in self._memberships) and
+                all(one.wrapper in wrappers or one.dormant and not one.wrapper.run_on_commit
+                    for one in self._memberships))
 
     def rolls_back_quietly(self) -> bool:
         failed = [one for one in self._memberships if one.failed]
