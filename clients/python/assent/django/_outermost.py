@@ -16,7 +16,8 @@ from .._transaction.pending import PendingUnit
 from .._transaction.unit import Unit
 from ..client import Transaction
 from ..errors import Aborted, OutcomeUnknown
-from ._config import client, databases, uses_scopes
+from . import _config
+from ._config import databases, uses_scopes
 
 
 @contextmanager
@@ -64,13 +65,13 @@ class OutermostScope:
         self.tx: Transaction
         source: Any
         if options.keys() <= {"label"} and not Unit.observers:
-            source = PendingUnit(client()._shared, options.get("label", ""))
+            source = PendingUnit(_config.client()._shared, options.get("label", ""))
             self.tx = source.public = _PendingTransaction(source)
             context.enter(source)
         else:
             options = {"local_first": True, **options}
             with django_errors():
-                self.tx = client().transaction(**options).__enter__()
+                self.tx = _config.client().transaction(**options).__enter__()
             source = self.tx._core
         self.scope = BackendScope(source, guard_writes, resources)
 

@@ -203,7 +203,8 @@ class BackendScope(Scope):
     def add(self, resource: str, wrapper: Any) -> None:
         membership = self.attach(resource, wrapper)
         block = transaction.atomic(wrapper.alias)
-        if _belongs_to_thread(wrapper) and (self.source.pending or self.unit.owner is caller()):
+        # Only a unit can be given the database object of another thread.
+        if self.source.pending or self.unit.owner is caller() and _belongs_to_thread(wrapper):
             block.__enter__()
             self._blocks.append((membership, block))
         else:  # The thread that ends the scope could not leave the block.
