@@ -8,19 +8,22 @@ from assent_testkit.deployment import Deployment as KitDeployment
 from assent_testkit.member import Member
 from assent_testkit.ports import HOST, reserve_address, reserve_port
 from assent_testkit.programs import toml
-from assent_testkit.timeouts import LONG_HOLDS
+from assent_testkit.timeouts import AGENT, LONG_HOLDS
 
 _serving: Set["Deployment"] = set()
 _by_options: Dict[str, "Deployment"] = {}
 
 
 class Deployment(KitDeployment):
-    """advertised: the nodes advertise ports of this process, which are "refused" or "silent"."""
+    """advertised: the nodes advertise ports of this process, which are "refused" or "silent".
+    agent_grace_ms: the agent's finish_grace_ms. `settings` are those of the coordinators."""
 
     uses_shared_databases = True
 
-    def __init__(self, nodes: int = 1, advertised: Optional[str] = None, **settings: Any) -> None:
+    def __init__(self, nodes: int = 1, advertised: Optional[str] = None,
+                 agent_grace_ms: int = AGENT["finish_grace_ms"], **settings: Any) -> None:
         self._advertised = advertised
+        self._agent_grace_ms = agent_grace_ms
         self._resources = self.resources()
         super().__init__(nodes, profile=LONG_HOLDS, **settings)
         self.spares: Dict[str, Member] = {}
@@ -38,7 +41,8 @@ class Deployment(KitDeployment):
 
     def start_agent(self) -> None:
         """On a new port."""
-        self.agent_process = self.add_agent("agent", self._resources)
+        self.agent_process = self.add_agent("agent", self._resources,
+                                            finish_grace_ms=self._agent_grace_ms)
         self.agent = self.agent_process.address
         self.wait_for_resources(2)
 

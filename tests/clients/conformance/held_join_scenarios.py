@@ -136,7 +136,7 @@ class ReleasedSessions(_HeldJoin):
 class LostService(_HeldJoin):
     # This also applies to the caller: if it is slower, the agent terminates its MariaDB session.
     # Each transaction therefore needs a new caller.
-    settings = {"finish_grace_ms": 200}
+    settings = {"finish_grace_ms": 200, "agent_grace_ms": 2000}
 
     def test_agent_commits_for_a_killed_service(self) -> None:
         service = self.service()
