@@ -649,6 +649,12 @@ class BlockOfMiddleware(BackendTest):
         work.assert_not_called()
         self.assert_kept("a after before", "a after before")  # The middleware itself succeeds.
 
+    def test_read_only_session_stays_read_only(self) -> None:
+        with closing(connections["stock"]) as stock:
+            stock.cursor().execute("SET SESSION TRANSACTION READ ONLY")
+            self.assertEqual(self.post(lambda: None, "stock"), 500)
+        self.assert_kept("", "")
+
     def test_join_must_surround_the_block(self) -> None:
         def serve(header: str) -> int:
             with closing(connections["default"]), closing(connections["stock"]):

@@ -31,9 +31,11 @@ def has_begun(wrapper: Any) -> bool:
     """Whether a statement has begun the transaction of an atomic block that is outside a scope."""
     if wrapper.vendor == "postgresql":
         return bool(wrapper.connection.info.transaction_status != _IDLE)
+    # MySQL has no variable for it. A transaction refuses this statement, which changes nothing.
+    mode = "tx_read_only" if wrapper.mysql_is_mariadb else "transaction_read_only"
     try:
-        with wrapper.wrap_database_errors:  # MySQL has no variable that tells it.
-            wrapper.connection.query("SET TRANSACTION READ WRITE")
+        with wrapper.wrap_database_errors:
+            wrapper.connection.query(f"SET @@{mode} = @@session.{mode}")
     except db.Error as error:
         if error.args[:1] != (_TRANSACTION_IN_PROGRESS,):
             raise
