@@ -95,7 +95,7 @@ func (tx *Tx) ownFailure(returned error) *own.Failure {
 		if failure := branch.Failure(); failure != nil {
 			return failure
 		}
-		if undone := branch.LastFailure(); undone != nil && returned != nil && errors.Is(returned, undone.Err) {
+		if undone := branch.UndoneCause(returned); undone != nil {
 			return undone
 		}
 	}
@@ -148,7 +148,7 @@ func (tx *Tx) explain(s *setback, remote *pb.Abort) error {
 	// service has failed.
 	known := newAbort(tx.gtrid, remote)
 	tx.mu.Lock()
-	calledService := tx.exported && (s.failed == nil || s.failed == own.ErrRolledBack) && e.Cause == CauseClientRollback
+	calledService := tx.exported && (s.failed == nil || errors.Is(s.failed, own.ErrRolledBack)) && e.Cause == CauseClientRollback
 	tx.mu.Unlock()
 	if known.Cause == CauseDeadlock || known.Cause == CauseSelfDeadlock ||
 		calledService && known.Cause != "" && known.Cause != CauseClientRollback {

@@ -111,6 +111,19 @@ func (tx *Tx) openTx() *own.Branch {
 	return nil
 }
 
+// txDecides reports whether the only open sql.Tx stands for the whole transaction.
+func (tx *Tx) txDecides() bool {
+	tx.mu.Lock()
+	defer tx.mu.Unlock()
+	open := 0
+	for _, branch := range tx.own {
+		if branch.HasOpenTx() {
+			open++
+		}
+	}
+	return tx.options.decideAtCommit && open == 1
+}
+
 // ownBranch finds or adds the source's branch.
 func (tx *Tx) ownBranch(source own.Source) (*own.Branch, error) {
 	tx.mu.Lock()
@@ -131,7 +144,7 @@ func (tx *Tx) ownBranch(source own.Source) (*own.Branch, error) {
 		return nil, values.Invalid("%s: a snapshot reads only through the agents: use Tx.Query", source.Resource)
 	}
 	branch := own.NewBranch(source, own.Settings{Client: tx.client.id, InJoin: tx.joinID != "",
-		PrimaryCheck: tx.client.intervals.PrimaryCheck, TestMode: tx.client.config.TestMode})
+		PrimaryCheck: tx.client.intervals.PrimaryCheck, TestMode: tx.client.config.TestMode, TxDecides: tx.txDecides})
 	tx.own = append(tx.own, branch)
 	return branch, nil
 }

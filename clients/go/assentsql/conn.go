@@ -20,6 +20,7 @@ type conn struct {
 	pinned   *sql.Conn // The pool's connection, if any.
 	plainTx  *sql.Tx   // A transaction on pinned.
 	member   *own.Tx   // A sql.Tx in host.
+	inMember *Handle   // For the statements of member.
 	prepared map[*connStmt]preparedIn
 }
 
@@ -34,6 +35,7 @@ type session interface {
 func (c *conn) use(ctx context.Context, f func(session) error) error {
 	switch host := own.HostOf(ctx); {
 	case c.member != nil: // A sql.Tx stays in its transaction, whatever the context of a statement.
+		return f(c.inMember)
 	case host == nil && c.plainTx != nil:
 		return f(plainSession{c.plainTx})
 	case host == nil && c.session == nil:
@@ -132,10 +134,14 @@ func (c *conn) Ping(ctx context.Context) error {
 func (c *conn) BeginTx(ctx context.Context, options driver.TxOptions) (driver.Tx, error) {
 	mode := sql.TxOptions{Isolation: sql.IsolationLevel(options.Isolation), ReadOnly: options.ReadOnly}
 	err := c.use(ctx, func(s session) (err error) {
-		if handle, inTransaction := s.(*Handle); inTransaction {
-			c.member, err = handle.branch.Begin(ctx, mode)
-		} else {
+		handle, inTransaction := s.(*Handle)
+		if !inTransaction {
 			c.plainTx, err = c.pinned.BeginTx(ctx, &mode)
+			return err
+		}
+		member, err := handle.branch.Begin(ctx, mode)
+		if err == nil {
+			c.member, c.inMember = member, &Handle{member.Handle()}
 		}
 		return err
 	})
@@ -161,7 +167,7 @@ func (tx connTx) end() (ended driver.Tx) {
 	if ended = tx.member; tx.plainTx != nil {
 		ended, tx.session, tx.host = tx.plainTx, plainSession{tx.pinned}, nil
 	}
-	tx.member, tx.plainTx = nil, nil
+	tx.member, tx.inMember, tx.plainTx = nil, nil, nil
 	return ended
 }
 

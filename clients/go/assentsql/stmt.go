@@ -40,7 +40,7 @@ func (s *stmt) QueryContext(ctx context.Context, values []driver.NamedValue) (dr
 }
 
 func (s *stmt) Close() error {
-	call, err := s.handle.branch.Enter(context.Background())
+	call, err := s.handle.branch.Borrow()
 	if err != nil {
 		return nil // The transaction has failed or ended, and closes the statement itself.
 	}

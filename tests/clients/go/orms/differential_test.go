@@ -133,6 +133,21 @@ func (e experiment) compare(t *testing.T, seed int) bool {
 	check("one database", e.observe(inScope(e.local, one)), want)
 	check("DecideAtCommit", e.observe(inScope(e.local, one, assent.DecideAtCommit())), want)
 
+	// Each top-level step is a transaction of its own, whose failure the scope survives.
+	handled := func(db *gorm.DB) arrangement {
+		return func(ctx context.Context, trace *[]string) error {
+			for _, s := range steps {
+				if err := inTransaction(db, db, []step{s})(ctx, trace); errors.Is(err, pgx.ErrTxCommitRollback) {
+					return err
+				}
+			}
+			return nil
+		}
+	}
+	if separate := e.observe(handled(e.plain)); separate.result == "ok" {
+		check("handled failures", e.observe(inScope(e.local, handled(e.first))), separate)
+	}
+
 	split := map[string]arrangement{"two databases": inScope(e.global, inTransaction(e.first, e.second, steps))}
 	if separable {
 		split["two services"] = e.inTwoServices(own, called)

@@ -220,6 +220,25 @@ func TestLibrariesOnOneDatabase(t *testing.T) {
 	}
 }
 
+func TestLibrariesContinueAfterARollback(t *testing.T) {
+	for _, s := range servers {
+		items := s.table(t, "items")
+		for name, open := range libraries {
+			t.Run(name+" on "+s.resource, func(t *testing.T) {
+				l := open(t, s)
+				must(t, localClient(t).Scope(ctx, func(ctx context.Context) error {
+					is(t, l.inTx(ctx, Item{3, 30}, func() error { return errBody }), errBody)
+					must(t, l.work(t, ctx, func() error { return nil }))
+					is(t, l.inTx(ctx, Item{4, 40}, func() error { return errBody }), errBody)
+					equal(t, l.inTx(ctx, Item{1, 50}, func() error { return nil }) != nil, true)
+					return nil
+				}))
+				equal(t, items.take(), bothRows)
+			})
+		}
+	}
+}
+
 func TestLibrariesOnTwoDatabases(t *testing.T) {
 	tables := []table{pg.table(t, "items"), my.table(t, "items")}
 	clients := []*assent.Client{newClient(t, assent.Config{}),

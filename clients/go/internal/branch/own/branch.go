@@ -30,6 +30,8 @@ type Settings struct {
 	InJoin       bool
 	PrimaryCheck time.Duration
 	TestMode     bool
+	// TxDecides reports whether the Tx that is ending stands for the whole transaction. It may be nil.
+	TxDecides func() bool
 }
 
 // Branch is an app-held branch. While the transaction accepts work, only the holder of Turn may use it.
@@ -50,8 +52,10 @@ type Branch struct {
 	guard      guard
 	vote       vote
 	member     member
-	local      *localTx // Nil unless Local.
-	used       bool     // The branch was begun on the connection, or that was tried.
+	begin      []string   // The statements that began the transaction on the connection.
+	local      *localTx   // Nil unless Local.
+	promotion  *promotion // Nil unless it was promoted.
+	used       bool       // The branch was begun on the connection, or that was tried.
 	discarded  bool
 	escaped    bool
 	missing    bool
@@ -223,7 +227,8 @@ func (b *Branch) Begin(ctx context.Context) error {
 	if b.steps.Marker != "" {
 		statements = append(statements, b.steps.Marker)
 	}
-	for i, sql := range b.combine(append(statements, b.statements.Tag...)...) {
+	b.begin = b.combine(append(statements, b.statements.Tag...)...)
+	for i, sql := range b.begin {
 		if err := b.conn.Exec(ctx, sql); err != nil {
 			if i == 0 && drivers.Describe(err).Has(dberrors.InTransaction, dberrors.Statement) {
 				return b.refuseInTransaction()

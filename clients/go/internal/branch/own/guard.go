@@ -19,8 +19,10 @@ type guard struct {
 	broken      bool            // The connection must not be used again.
 	failure     *Failure        // The first one that has not been undone.
 	lastFailure *Failure        // Even if it has been undone.
+	rolledBack  bool            // A Tx has undone lastFailure, and no statement has followed.
 	savepoints  map[string]bool // Those that were set before failure.
-	statements  map[io.Closer]struct{}
+	stack       savepointStack
+	statements  map[io.Closer]*Tx // With the Tx that has prepared each, or nil.
 }
 
 func (g *guard) record(failure *Failure) {
@@ -31,6 +33,9 @@ func (g *guard) record(failure *Failure) {
 
 func (g *guard) track(commands []sqltext.Command, succeeded bool) {
 	for _, command := range commands {
+		if succeeded {
+			g.stack.track(command)
+		}
 		switch {
 		case command.Verb == sqltext.Savepoint && succeeded && g.failure == nil:
 			if g.savepoints == nil {
@@ -55,11 +60,27 @@ func (g *guard) closeStatements() (first error) {
 	return first
 }
 
+// closeStatementsOf precedes the rollback of tx. It ends a COPY of lib/pq, whose result no longer matters.
+func (g *guard) closeStatementsOf(tx *Tx) {
+	for statement, owner := range g.statements {
+		if owner == tx {
+			statement.Close()
+			delete(g.statements, statement)
+		}
+	}
+}
+
 // Failure returns the failure that prevents the commit, if any.
 func (b *Branch) Failure() *Failure { return b.guard.failure }
 
-// LastFailure also returns a failure that a rollback to a savepoint has undone.
-func (b *Branch) LastFailure() *Failure { return b.guard.lastFailure }
+// UndoneCause returns the failure that explains an error of the transaction's function, although a rollback has
+// undone it. The error either wraps it, or has directly followed the rollback of a Tx.
+func (b *Branch) UndoneCause(returned error) *Failure {
+	if undone := b.guard.lastFailure; undone != nil && returned != nil && (b.guard.rolledBack || errors.Is(returned, undone.Err)) {
+		return undone
+	}
+	return nil
+}
 
 // NoteRefusal keeps the connection from returning to its pool: the refused statement may have been meant to
 // restore the session's settings or release its locks. The caller need not hold the turn.
@@ -119,6 +140,7 @@ type Call struct {
 	ended    bool
 	hasRows  bool
 	tolerant bool // As in Handle.
+	tx       *Tx  // Likewise.
 }
 
 // Context must be passed to the driver.
@@ -131,9 +153,9 @@ func (c *Call) Conn() drivers.Conn { return c.branch.conn }
 func (c *Call) Prepared(statement io.Closer) {
 	g := &c.branch.guard
 	if g.statements == nil {
-		g.statements = map[io.Closer]struct{}{}
+		g.statements = map[io.Closer]*Tx{}
 	}
-	g.statements[statement], c.commands = struct{}{}, nil
+	g.statements[statement], c.commands = c.tx, nil
 }
 
 // Close closes a statement that was passed to Prepared.

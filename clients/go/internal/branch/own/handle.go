@@ -45,6 +45,7 @@ type Handle struct {
 	host     Host
 	source   Source
 	tolerant bool
+	tx       *Tx // The one that owns the statements, or nil.
 }
 
 // NewHandle takes the context of a transaction.
@@ -53,7 +54,9 @@ func NewHandle(txContext context.Context, source Source) Handle {
 }
 
 // NewTolerantHandle returns a handle on which a failed statement has only the effect that it has in the database.
-func NewTolerantHandle(host Host, source Source) Handle { return Handle{host, source, true} }
+func NewTolerantHandle(host Host, source Source) Handle {
+	return Handle{host: host, source: source, tolerant: true}
+}
 
 // HostOf returns nil if the context carries no transaction.
 func HostOf(ctx context.Context) Host {
@@ -71,13 +74,28 @@ func (h Handle) Fail(err error) error {
 
 // Enter starts a call that sends these SQL texts. The caller must end it.
 func (h Handle) Enter(ctx context.Context, texts ...string) (*Call, error) {
+	call, err := h.admit(ctx, texts)
+	if err != nil {
+		return nil, err
+	}
+	if err := call.branch.beforeStatement(call.Context(), h.tx); err != nil {
+		call.commands = nil
+		return nil, h.Fail(call.End(err))
+	}
+	return call, nil
+}
+
+// Borrow starts a call that runs no statement of the application. The caller must end it.
+func (h Handle) Borrow() (*Call, error) { return h.admit(context.Background(), nil) }
+
+func (h Handle) admit(ctx context.Context, texts []string) (*Call, error) {
 	if h.host == nil {
 		return nil, values.Invalid("%s: the transaction is nil: use the one of Run or Join. FromContext returns nil "+
 			"for a request without the header assent-transaction", h.source.Resource)
 	}
 	call, err := h.host.Enter(ctx, h.source, texts)
 	if err == nil {
-		call.tolerant = h.tolerant
+		call.tolerant, call.tx = h.tolerant, h.tx
 	}
 	return call, err
 }

@@ -82,7 +82,8 @@ func (b *Branch) beginLocal(ctx context.Context) (err error) {
 	if b.settings.TestMode && isSQL && !b.Source.InTestTransaction {
 		b.local.driver, err = native.Begin(ctx, b.member.mode) // It knows the syntax of any database.
 	} else {
-		err = b.runLocal(ctx, b.planLocal())
+		b.begin = b.planLocal()
+		err = b.runLocal(ctx, b.begin)
 	}
 	switch {
 	case err == nil:

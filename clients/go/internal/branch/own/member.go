@@ -15,8 +15,10 @@ var ErrRolledBack = errors.New("assent: a sql.Tx or a nested scope was rolled ba
 
 // member is the application's view of a branch as a series of sql.Tx.
 type member struct {
-	mode sql.TxOptions
-	open atomic.Bool // A sql.Tx has not ended.
+	mode    sql.TxOptions
+	open    atomic.Bool // A sql.Tx has not ended.
+	worked  bool        // The database's transaction has had a statement of the application.
+	foreign int         // Counts the statements outside any Tx.
 }
 
 var isolationLevels = map[sql.IsolationLevel]string{
@@ -61,15 +63,19 @@ func (b *Branch) ReadOnly() bool { return b.member.mode.ReadOnly }
 // HasOpenTx reports whether a sql.Tx has neither committed nor rolled back. The caller need not hold the turn.
 func (b *Branch) HasOpenTx() bool { return b.member.open.Load() }
 
-// Tx is one sql.Tx in a branch.
+// Tx is one sql.Tx in a branch. Its rollback undoes only its own statements.
 type Tx struct {
+	ctx context.Context
 	handle   Handle
 	readOnly bool
+	decides  func() bool               // Settings.TxDecides.
+	start    atomic.Pointer[undoPoint] // Nil before its first statement.
 }
 
 // Begin sends nothing. The first statement begins the branch, with the mode of its first Tx.
 func (h Handle) Begin(ctx context.Context, mode sql.TxOptions) (*Tx, error) {
-	tx := &Tx{handle: h, readOnly: mode.ReadOnly}
+	tx := &Tx{ctx: ctx, handle: h, readOnly: mode.ReadOnly}
+	tx.handle.tx = tx
 	err := h.host.WithBranch(ctx, h.source, func(b *Branch) error {
 		m, resource := &b.member, h.source.Resource
 		switch {
@@ -84,6 +90,7 @@ func (h Handle) Begin(ctx context.Context, mode sql.TxOptions) (*Tx, error) {
 				"pass the same options to each BeginTx, and call it before the first statement", resource, mode, m.mode)
 		}
 		m.open.Store(true)
+		tx.decides = b.settings.TxDecides
 		return nil
 	})
 	if err != nil {
@@ -91,6 +98,9 @@ func (h Handle) Begin(ctx context.Context, mode sql.TxOptions) (*Tx, error) {
 	}
 	return tx, nil
 }
+
+// Handle returns the handle for the statements of the Tx.
+func (tx *Tx) Handle() Handle { return tx.handle }
 
 // Commit leaves the work to the decision of the whole transaction. It fails if that can no longer commit.
 func (tx *Tx) Commit() error {
@@ -100,13 +110,28 @@ func (tx *Tx) Commit() error {
 	return tx.handle.host.Committed()
 }
 
-// Rollback fails the whole transaction, unless there is nothing to undo.
+// Rollback fails the whole transaction, unless it can undo the statements of the Tx and no others.
 func (tx *Tx) Rollback() error {
-	if !tx.readOnly {
+	// After the end of its context, database/sql rolls back in another goroutine, for which no caller can wait.
+	cancelled := tx.ctx.Err() != nil
+	if !tx.readOnly && (cancelled || tx.decides != nil && tx.decides()) {
 		tx.handle.Fail(ErrRolledBack)
+	} else if !cancelled && tx.start.Load() != nil {
+		tx.undo()
 	}
 	_ = tx.end() // The whole transaction reports it.
 	return nil
+}
+
+func (tx *Tx) undo() {
+	call, err := tx.handle.Borrow()
+	if err != nil {
+		return // The whole transaction has failed or ended.
+	}
+	if err := call.branch.undo(call.Context(), tx); err != nil {
+		tx.handle.Fail(err)
+	}
+	call.End(nil)
 }
 
 // end returns why the whole transaction can't commit, if it can't. If that no longer accepts calls, it has not

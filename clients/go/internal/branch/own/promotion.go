@@ -11,6 +11,12 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
+// promotion is what a branch needs to repeat its promotion after a rollback.
+type promotion struct {
+	local      *localTx
+	registered *pb.RegisteredBranch
+}
+
 // OfferPromotion sets Held for the registration of a local transaction.
 func (b *Branch) OfferPromotion(ctx context.Context) error {
 	if b.guard.failure != nil && (b.guard.broken || b.session.PostgreSQL) { // The session accepts no statement.
@@ -54,7 +60,7 @@ func (b *Branch) Promote(ctx context.Context, registered *pb.RegisteredBranch) e
 	if err := b.adopt(registered.Gid, statements, statements.Steps); err != nil {
 		return err
 	}
-	b.local = nil
+	b.local, b.promotion = nil, &promotion{b.local, registered}
 	return nil
 }
 

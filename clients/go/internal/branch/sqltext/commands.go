@@ -9,6 +9,7 @@ type Verb int
 const (
 	Savepoint  Verb = iota + 1
 	RollbackTo      // A rollback to a savepoint.
+	Release         // Of a savepoint.
 	Boundary        // Begins, prepares or ends a transaction.
 )
 
@@ -64,6 +65,8 @@ func (r reading) commands() (found []Command) {
 			found = append(found, Command{Savepoint, name})
 		case words[0] == "ROLLBACK" && len(rest) > 0 && rest[0] == "TO":
 			found = append(found, Command{RollbackTo, name})
+		case words[0] == "RELEASE":
+			found = append(found, Command{Release, name})
 		case isBoundary(words, rest, r.dialect):
 			found = append(found, Command{Boundary, words[0]})
 		}

@@ -30,7 +30,9 @@ func TestScreeningVectors(t *testing.T) {
 		dialect := map[string]Dialect{"postgresql": PostgreSQL, "mysql": MySQL}[v.Dialect]
 		var got, want []Verb
 		for _, command := range Commands(v.SQL, dialect) {
-			got = append(got, command.Verb)
+			if command.Verb != Release { // The vectors omit it.
+				got = append(got, command.Verb)
+			}
 		}
 		for _, name := range v.Control {
 			want = append(want, verbs[name])
@@ -51,7 +53,7 @@ func TestCommands(t *testing.T) {
 		sql     string
 		want    []Command
 	}{
-		{PostgreSQL, `SAVEPOINT a; RELEASE b; ROLLBACK WORK TO SAVEPOINT "A"`, []Command{{Savepoint, "A"}, {RollbackTo, "A"}}},
+		{PostgreSQL, `SAVEPOINT a; RELEASE b; ROLLBACK WORK TO SAVEPOINT "A"`, []Command{{Savepoint, "A"}, {Release, "B"}, {RollbackTo, "A"}}},
 		{PostgreSQL, "SELECT $1, a$b$; COMMIT; SELECT $2", []Command{{Boundary, "COMMIT"}}},
 		{PostgreSQL, `SELECT '\''; COMMIT --'`, []Command{{Boundary, "COMMIT"}}}, // Valid in both modes.
 		{PostgreSQL, "CREATE FUNCTION f(begin atomic) RETURN 1; COMMIT", []Command{{Boundary, "COMMIT"}}},
