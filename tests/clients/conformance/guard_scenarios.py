@@ -107,8 +107,7 @@ class Guards(Scenario):
                 self.assert_aborted(self.app.end(), retryable=False)
 
     def test_nested_transaction_is_a_savepoint(self) -> None:
-        kept = ("", "") if self.differs("nested_transaction_participates") else ("ab", "a")
-        for end, (here, other) in (("throw", ("", "")), ("return", kept)):
+        for end, (here, other) in (("throw", ("", "")), ("return", ("ab", "a"))):
             self.begin_with("a")
             self.app.call("nested", resource=self.variant, sql=insert("b"), commit=True)
             self.app.call("nested", resource=self.variant, sql=insert("c"), commit=False)

@@ -101,8 +101,7 @@ class CaughtErrors(_Scope):
         self.begin()
         self.app.fails("nested", resource=self.resource, sql=insert("a"), commit=True)
         self.put("b")
-        self.assert_behavior((self.leave(), self.rows()), ("ok", "ab"),
-                             nested_transaction_participates=("aborted", ""))
+        self.assertEqual((self.leave(), self.rows()), ("ok", "ab"))
 
 
 class LocalTransactionControl(_Scope):

@@ -29,9 +29,6 @@ class Sessions(Scenario):
     def test_tag_precedes_the_first_savepoint(self) -> None:
         self.app.begin([PG])
         self.app.call("nested", resource=PG, sql=insert("a"), commit=False)
-        if self.differs("nested_transaction_participates"):
-            self.assert_aborted(self.app.end())
-            return
         self.assertRegex(self.query(_TAG), _TAGGED)
         self.app.finish()
 
