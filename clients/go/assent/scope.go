@@ -12,8 +12,8 @@ import (
 )
 
 // Scope calls f, and commits all work that uses f's context if f returns nil. Such work is a statement or a
-// sql.Tx of a database from assentsql.OpenDB, or a call through assenthttp or assentgrpc. While it uses only one
-// database, it is that database's own transaction and needs no coordinator or agent; see LocalFirst.
+// transaction of assentsql.OpenDB or assentpgx.OpenPool, or a call through assenthttp or assentgrpc. While it uses
+// only one database, it is that database's own transaction and needs no coordinator or agent; see LocalFirst.
 //
 // Scope returns the error of f unchanged, and likewise the driver's error of a local COMMIT. Its other errors
 // are those of Run. It takes the options of Run, but retries only with RetryFor.

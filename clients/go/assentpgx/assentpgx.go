@@ -1,4 +1,5 @@
 // Package assentpgx runs the branches of Assent transactions on connections of pgx 5.
+// OpenPool is the entry point for applications and sqlc.
 package assentpgx
 
 import (
@@ -58,8 +59,12 @@ func (h *Handle) QueryRow(ctx context.Context, sql string, args ...any) pgx.Row 
 func (h *Handle) query(ctx context.Context, sql string, args []any) *rows {
 	r := &rows{}
 	r.Rows = pgxshared.Query(ctx, h.branch, sql, func(ctx context.Context, conn *pgx.Conn) (nativeRows, error) {
-		r.types = conn.TypeMap()
+		r.types.Store(conn.TypeMap())
 		return conn.Query(ctx, sql, args...)
+	}, func(native nativeRows, onRow bool) nativeRows {
+		b := newBuffer(native, r.types.Load(), onRow)
+		r.types.Store(b.types)
+		return b
 	})
 	return r
 }

@@ -55,7 +55,8 @@ func (b batchResults) query() (r *rows, err error) {
 	if !b.guard.Use(func() {
 		var result nativeRows
 		if result, err = b.native.Query(); err == nil {
-			r = &rows{Rows: pgxshared.PartOf(b.guard, result), types: b.types}
+			r = &rows{Rows: pgxshared.PartOf(b.guard, result)}
+			r.types.Store(b.types)
 		}
 	}) {
 		err = pgxshared.ClosedError(b.guard)

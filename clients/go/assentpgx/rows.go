@@ -1,6 +1,8 @@
 package assentpgx
 
 import (
+	"sync/atomic"
+
 	"assent.example/assent.git/clients/go/internal/branch/pgxshared"
 	"assent.example/assent.git/clients/go/internal/values"
 	"github.com/jackc/pgx/v5"
@@ -13,7 +15,7 @@ type nativeRows = pgxshared.NativeRows[pgconn.FieldDescription, pgconn.CommandTa
 type rows struct {
 	*pgxshared.Rows[pgconn.FieldDescription, pgconn.CommandTag]
 	futureRows
-	types *pgtype.Map
+	types atomic.Pointer[pgtype.Map] // A buffer replaces it.
 }
 
 func failedRows(err error) *rows {
@@ -29,7 +31,7 @@ func (r *rows) TypeMap() *pgtype.Map {
 	if r.Closed() {
 		return pgtype.NewMap()
 	}
-	return r.types
+	return r.types.Load()
 }
 
 type row struct {

@@ -63,7 +63,7 @@ func (h *Handle) QueryRow(ctx context.Context, sql string, args ...any) pgx.Row 
 func (h *Handle) query(ctx context.Context, sql string, args []any) *rows {
 	return &rows{Rows: pgxshared.Query(ctx, h.branch, sql, func(ctx context.Context, conn *pgx.Conn) (nativeRows, error) {
 		return conn.Query(ctx, sql, args...)
-	})}
+	}, nil)}
 }
 
 // CopyFrom is as in pgx.Tx.

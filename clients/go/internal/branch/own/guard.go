@@ -158,6 +158,9 @@ func (c *Call) Prepared(statement io.Closer) {
 	g.statements[statement], c.commands = c.tx, nil
 }
 
+// OnlyPrepares is Prepared for a statement that stays with the connection.
+func (c *Call) OnlyPrepares() { c.commands = nil }
+
 // Close closes a statement that was passed to Prepared.
 func (c *Call) Close(statement io.Closer) error {
 	delete(c.branch.guard.statements, statement)

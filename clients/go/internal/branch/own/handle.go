@@ -58,6 +58,9 @@ func NewTolerantHandle(host Host, source Source) Handle {
 	return Handle{host: host, source: source, tolerant: true}
 }
 
+// Tolerant reports whether the handle is from NewTolerantHandle.
+func (h Handle) Tolerant() bool { return h.tolerant }
+
 // HostOf returns nil if the context carries no transaction.
 func HostOf(ctx context.Context) Host {
 	host, _ := ctx.Value(HostKey{}).(Host)

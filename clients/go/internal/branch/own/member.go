@@ -65,7 +65,7 @@ func (b *Branch) HasOpenTx() bool { return b.member.open.Load() }
 
 // Tx is one sql.Tx in a branch. Its rollback undoes only its own statements.
 type Tx struct {
-	ctx context.Context
+	ctx      context.Context
 	handle   Handle
 	readOnly bool
 	decides  func() bool               // Settings.TxDecides.

@@ -88,7 +88,7 @@ func (b *Branch) undo(ctx context.Context, tx *Tx) error {
 	switch {
 	case tx.readOnly && failure == nil:
 		return nil
-	case start.failed, failure != nil && needsNewTransaction(failure):
+	case start.failed, needsNewTransaction(failure):
 		return ErrRolledBack
 	case start.foreign != b.member.foreign:
 		return errSharedRollback
@@ -105,6 +105,9 @@ func (b *Branch) undo(ctx context.Context, tx *Tx) error {
 
 // needsNewTransaction reports a failure that would recur with the branch's snapshot, locks or server.
 func needsNewTransaction(failure *Failure) bool {
+	if failure == nil {
+		return false
+	}
 	return failure.Cause == pb.BranchCause_BRANCH_CAUSE_DEADLOCK || failure.Cause == notPrimary ||
 		failure.Cause == pb.BranchCause_BRANCH_CAUSE_SERIALIZATION || failure.Cause == readOnly
 }

@@ -93,15 +93,21 @@ type NativeRows[Field, Tag any] interface {
 
 // Rows guards NativeRows. It copies their fields and tag while the connection still belongs to the call.
 type Rows[Field, Tag any] struct {
-	guard  Guard
-	native NativeRows[Field, Tag]
-	fields []Field
-	tag    Tag
+	guard   Guard
+	native  NativeRows[Field, Tag]
+	fields  []Field
+	tag     Tag
+	yields  bool  // Another call may read the remaining rows at any time.
+	onRow   bool  // The last Next has returned true.
+	readErr error // Of Scan or Values. A buffer does not report it to the guard.
 }
 
-// Query guards a call that returns rows.
+// Buffer reads the rest of native into memory. onRow says that it has a current row.
+type Buffer[Field, Tag any] func(native NativeRows[Field, Tag], onRow bool) NativeRows[Field, Tag]
+
+// Query guards a call that returns rows. buffer may be nil; see own.Call.BufferableRows.
 func Query[Field, Tag, Conn any](ctx context.Context, branch own.Handle, sql string,
-	send func(context.Context, Conn) (NativeRows[Field, Tag], error)) *Rows[Field, Tag] {
+	send func(context.Context, Conn) (NativeRows[Field, Tag], error), buffer Buffer[Field, Tag]) *Rows[Field, Tag] {
 	call, err := branch.Enter(ctx, sql)
 	if err != nil {
 		return FailedRows[Field, Tag](err)
@@ -112,7 +118,11 @@ func Query[Field, Tag, Conn any](ctx context.Context, branch own.Handle, sql str
 		return FailedRows[Field, Tag](call.End(err))
 	}
 	r := newRows(native)
-	r.guard = call.Rows(r.closeNative)
+	if r.yields = buffer != nil && branch.Tolerant(); r.yields {
+		r.guard = call.BufferableRows(r.closeNative, func() { r.native = buffer(native, r.onRow) })
+	} else {
+		r.guard = call.Rows(r.closeNative)
+	}
 	return r
 }
 
@@ -139,7 +149,10 @@ func (r *Rows[Field, Tag]) CommandTag() Tag { return r.tag }
 
 // Next closes the rows after the last one.
 func (r *Rows[Field, Tag]) Next() (more bool) {
-	if r.guard.Use(func() { more = r.native.Next() }) && !more {
+	if r.guard.Use(func() {
+		more = r.native.Next()
+		r.onRow = more
+	}) && !more {
 		r.Close()
 	}
 	return more
@@ -163,6 +176,7 @@ func (r *Rows[Field, Tag]) read(f func() error) (err error) {
 	if !r.guard.Use(func() { err = f() }) {
 		err = ClosedError(r.guard)
 	} else if err != nil {
+		r.readErr = err
 		r.Close()
 	}
 	return err
@@ -170,8 +184,23 @@ func (r *Rows[Field, Tag]) read(f func() error) (err error) {
 
 // RawValues implements pgx.Rows.
 func (r *Rows[Field, Tag]) RawValues() (values [][]byte) {
-	r.guard.Use(func() { values = r.native.RawValues() })
+	r.guard.Use(func() {
+		if values = r.native.RawValues(); r.yields {
+			values = CopyRow(values)
+		}
+	})
 	return values
+}
+
+// CopyRow copies raw values, which the driver overwrites when it reads the next row.
+func CopyRow(row [][]byte) [][]byte {
+	copied := make([][]byte, len(row))
+	for i, value := range row {
+		if value != nil { // Nil is NULL.
+			copied[i] = append([]byte{}, value...)
+		}
+	}
+	return copied
 }
 
 // Close implements pgx.Rows.
@@ -181,7 +210,12 @@ func (r *Rows[Field, Tag]) Close() { r.guard.Close() }
 func (r *Rows[Field, Tag]) Closed() bool { return !r.guard.Use(func() {}) }
 
 // Err implements pgx.Rows.
-func (r *Rows[Field, Tag]) Err() error { return r.guard.Err() }
+func (r *Rows[Field, Tag]) Err() error {
+	if err := r.guard.Err(); err != nil {
+		return err
+	}
+	return r.readErr
+}
 
 // ScanFirst is the Scan of pgx.Row.
 func (r *Rows[Field, Tag]) ScanFirst(errNoRows error, dest ...any) error {
