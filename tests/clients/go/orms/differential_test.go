@@ -144,8 +144,10 @@ func (e experiment) compare(t *testing.T, seed int) bool {
 			return nil
 		}
 	}
-	if separate := e.observe(handled(e.plain)); separate.result == "ok" {
-		check("handled failures", e.observe(inScope(e.local, handled(e.first))), separate)
+	if !separable { // The other programs run in two services instead.
+		if separate := e.observe(handled(e.plain)); separate.result == "ok" {
+			check("handled failures", e.observe(inScope(e.local, handled(e.first))), separate)
+		}
 	}
 
 	split := map[string]arrangement{"two databases": inScope(e.global, inTransaction(e.first, e.second, steps))}
