@@ -8,6 +8,7 @@ export declare class Client extends CoreClient {
     constructor(options?: ClientOptions);
     /** Runs `work` in a transaction of each source, and commits all of them or none. `work` receives the frameworks' own
      * transaction objects. While it uses only one, that is an ordinary transaction, which needs no server of Assent.
+     * Inside another scope, or in a request that the middleware has joined, it is a savepoint.
      *
      * If `clientKey` has already been committed, `work` is skipped and the result is undefined. */
     scope<Of extends Sources, T>(sources: Of, work: ScopeWork<Of, T>, options: ScopeOptions<Of> & {

@@ -9,6 +9,7 @@ const checkouts_js_1 = require("./compat/checkouts.js");
 const sources_js_1 = require("./compat/sources.js");
 const middleware_js_1 = require("./integrations/http/middleware.js");
 const sources_js_2 = require("./integrations/pools/sources.js");
+const frameworks_js_1 = require("./integrations/scopes/frameworks.js");
 const scope_js_1 = require("./integrations/scopes/scope.js");
 const errors_js_1 = require("./values/errors.js");
 const options_js_1 = require("./values/options.js");
@@ -26,6 +27,7 @@ class Client extends client_js_1.CoreClient {
     /** Prepares a pool of pg, mysql2 or mariadb for `scope`, if a framework hides it: Prisma, Kysely and MikroORM do.
      * Outside a scope the pool works as before. Returns `pool`. */
     manage(pool) {
+        (0, frameworks_js_1.refusePostgresJs)('manage', pool);
         if (this.#links.testMode)
             return pool;
         const shared = (0, sources_js_2.manage)(pool);

@@ -8,6 +8,7 @@ import {guardCheckouts} from './compat/checkouts.js';
 import {patchedPoolOf, patchSource} from './compat/sources.js';
 import {middleware, type Middleware, type MiddlewareOptions} from './integrations/http/middleware.js';
 import {manage} from './integrations/pools/sources.js';
+import {refusePostgresJs} from './integrations/scopes/frameworks.js';
 import {runScope, type ScopeOptions, type ScopeWork, type Sources} from './integrations/scopes/scope.js';
 import {invalid} from './values/errors.js';
 import {checkNoMore} from './values/options.js';
@@ -23,6 +24,7 @@ export class Client extends CoreClient {
 
   /** Runs `work` in a transaction of each source, and commits all of them or none. `work` receives the frameworks' own
    * transaction objects. While it uses only one, that is an ordinary transaction, which needs no server of Assent.
+   * Inside another scope, or in a request that the middleware has joined, it is a savepoint.
    *
    * If `clientKey` has already been committed, `work` is skipped and the result is undefined. */
   scope<Of extends Sources, T>(sources: Of, work: ScopeWork<Of, T>, options: ScopeOptions<Of> & {clientKey: string}):
@@ -37,6 +39,7 @@ export class Client extends CoreClient {
   /** Prepares a pool of pg, mysql2 or mariadb for `scope`, if a framework hides it: Prisma, Kysely and MikroORM do.
    * Outside a scope the pool works as before. Returns `pool`. */
   manage<Pool extends object>(pool: Pool): Pool {
+    refusePostgresJs('manage', pool);
     if (this.#links.testMode) return pool;
     const shared = manage(pool);
     if (!shared) throw invalid('manage: pass a pool of pg, mysql2 or mariadb');

@@ -15,12 +15,13 @@ const context_js_1 = require("../values/context.js");
 const errors_js_1 = require("../values/errors.js");
 const options_js_1 = require("../values/options.js");
 const scope_js_1 = require("../values/scope.js");
+const stored_result_js_1 = require("../values/stored-result.js");
 const time_js_1 = require("../values/time.js");
 const OPTIONS = { connections: 'object', signal: 'object', key: 'string', fingerprint: 'string', label: 'string' };
 const RESULT_BYTES_MAX = 1 << 20;
 function store(value) {
     try {
-        const result = (0, node_v8_1.serialize)(value);
+        const result = (0, stored_result_js_1.serializeResult)(value);
         return result.length <= RESULT_BYTES_MAX ? { result } : { resultDropped: true };
     }
     catch {

@@ -5,6 +5,7 @@ import type { Links } from '../branch/links.js';
 import { OwnBranch } from '../branch/own-branch.js';
 import type { OwnBranches } from '../branch/own-branches.js';
 import type { EnlistOptions, Pool } from '../branch/pool.js';
+import { Savepoints } from '../branch/savepoints.js';
 import { type Recipient } from '../drivers/borrower.js';
 import type { Operations } from './operations.js';
 import type { Promotion } from './promotion.js';
@@ -24,6 +25,8 @@ export declare class Enlistments {
     /** By connection: receives the calls that the transaction's function makes directly on it. */
     readonly recipients: Map<object, Recipient>;
     readonly pools: Map<Pool, Promise<OwnBranch>>;
+    /** By resource: the connections of scopes, including those that a nested scope is checking out. */
+    readonly members: Map<string, Savepoints | Promise<Savepoints>>;
     /** The application has entered the transaction's scope, or has asked for its connections. */
     reached: boolean;
     /** The middleware has joined it, so the handler may not know that it runs in a transaction. */
@@ -42,7 +45,11 @@ export declare class Enlistments {
     /** Offers a branch to the application. */
     add(branch: OwnBranch): void;
     /** Adds the connection of a scope's member. Only its handle leads to it, never the asynchronous context. */
-    addMember(resource: string, held: Held, modes: Modes): OwnBranch;
+    addMember(resource: string, held: Held, modes: Modes): Savepoints;
+    /** Whether the resource has a branch that no scope can share. */
+    refusesMember(resource: string): boolean;
+    /** For a nested scope: the connection that an earlier scope has added, or else a new one from `pool`. */
+    shareMember(resource: string, pool: Pool): Promise<Savepoints>;
     /** For the option `connections` of a local transaction. The branch begins with its first statement, if it can. */
     offer(resource: string, source: Connectable): Promise<void>;
     /** Enlists an attached pool at its first use. */

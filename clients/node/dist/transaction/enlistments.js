@@ -6,6 +6,7 @@ const connections_js_1 = require("../branch/connections.js");
 const guard_js_1 = require("../branch/guards/guard.js");
 const local_sql_js_1 = require("../branch/local-sql.js");
 const own_branch_js_1 = require("../branch/own-branch.js");
+const savepoints_js_1 = require("../branch/savepoints.js");
 const borrower_js_1 = require("../drivers/borrower.js");
 const driver_errors_js_1 = require("../drivers/driver-errors.js");
 const drivers_js_1 = require("../drivers/drivers.js");
@@ -37,6 +38,8 @@ class Enlistments {
     /** By connection: receives the calls that the transaction's function makes directly on it. */
     recipients = new Map();
     pools = new Map();
+    /** By resource: the connections of scopes, including those that a nested scope is checking out. */
+    members = new Map();
     /** The application has entered the transaction's scope, or has asked for its connections. */
     reached = false;
     /** The middleware has joined it, so the handler may not know that it runs in a transaction. */
@@ -101,7 +104,33 @@ class Enlistments {
         this.own.add(branch);
         this.guards.push(branch.guard);
         branch.admit();
-        return branch;
+        const savepoints = new savepoints_js_1.Savepoints(branch);
+        this.members.set(resource, savepoints);
+        return savepoints;
+    }
+    /** Whether the resource has a branch that no scope can share. */
+    refusesMember(resource) {
+        return !this.members.has(resource) && (this.has(resource) || this.usesAgent(resource));
+    }
+    /** For a nested scope: the connection that an earlier scope has added, or else a new one from `pool`. */
+    async shareMember(resource, pool) {
+        const known = this.members.get(resource);
+        if (known)
+            return known;
+        const added = connections_js_1.Held.take(resource, pool, pool, this.#waitMs, this.state.signal, 'later').then((held) => {
+            if (!this.state.ended)
+                return this.addMember(resource, held, {});
+            held.release();
+            throw (0, errors_js_1.invalid)(`transaction ${this.state.gtrid} has ended: await every nested scope`);
+        });
+        this.members.set(resource, added);
+        added.catch(() => this.members.delete(resource));
+        return added;
+    }
+    /** Without a limit, two transactions could wait for each other's pools forever. */
+    get #waitMs() {
+        const { left } = this.state.deadline;
+        return left === Infinity ? begin_options_js_1.DEFAULT_TIMEOUT_MS : left;
     }
     /** For the option `connections` of a local transaction. The branch begins with its first statement, if it can. */
     async offer(resource, source) {
@@ -160,9 +189,8 @@ class Enlistments {
         if (this.has(resource) || this.usesAgent(resource))
             throw secondBranch(resource);
         this.#resources.add(resource);
-        // Without a limit, two transactions could wait for each other's pools forever.
-        const waitMs = state.deadline.left === Infinity ? begin_options_js_1.DEFAULT_TIMEOUT_MS : state.deadline.left;
-        return connections_js_1.Held.take(resource, source, pool, waitMs, state.signal, promotion && 'later').catch((error) => {
+        const identifies = promotion && 'later';
+        return connections_js_1.Held.take(resource, source, pool, this.#waitMs, state.signal, identifies).catch((error) => {
             const lost = (0, driver_errors_js_1.causesOf)(error).find(driver_errors_js_1.isTransientConnectError);
             const place = { gtrid: state.gtrid, resource };
             if (lost)

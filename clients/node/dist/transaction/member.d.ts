@@ -1,8 +1,11 @@
+import { type Modes } from '../branch/guards/sql.js';
 import type { OwnBranch } from '../branch/own-branch.js';
 import type { Pool } from '../branch/pool.js';
+import type { Operation } from '../drivers/borrower.js';
 import type { Enlistments } from './enlistments.js';
-/** The stage of the callback that the framework calls inside its transaction. */
-export type Stage = 'opening' | 'running' | 'returned' | 'threw';
+/** The stage of the callback that the framework calls inside its transaction. `dropped`: the framework got no
+ * connection, and the scope runs without it. */
+export type Stage = 'opening' | 'running' | 'returned' | 'threw' | 'dropped';
 export declare class Member {
     #private;
     readonly resource: string;
@@ -11,12 +14,26 @@ export declare class Member {
     stage: Stage;
     /** Set by the framework's BEGIN. */
     branch: OwnBranch | undefined;
+    /** The pool from which it has asked for a connection, as long as it has not received one. */
+    waitsFor: Pool | undefined;
+    protected modes: Modes;
+    /** The framework's COMMIT or ROLLBACK has returned. */
+    protected over: boolean;
     /** `keepsConnection`: the framework's hooks may use the connection after the transaction, until they release it. */
     constructor(resource: string, enlistments: Enlistments, keepsConnection: boolean);
     /** Resolves when the framework has flushed its changes and has sent COMMIT. */
     get committing(): Promise<unknown>;
+    /** The framework has called its callback. */
+    start(): void;
     /** Lets that COMMIT succeed, or fail with `error`. Only the first call counts. */
     settle(error?: unknown): void;
     /** Serves the framework's checkout. Undefined: it is another checkout, such as one of a hook. */
     lend(pool: Pool): Promise<object> | undefined;
+    protected waitFor<T>(pool: Pool, connection: Promise<T>): Promise<T>;
+    protected checkOut(pool: Pool): Promise<object>;
+    protected noteModes(sql: string, postgres: boolean): Modes;
+    protected commit(operation: Operation): void;
 }
+export declare const succeed: (operation: Operation) => void;
+export declare const fail: (operation: Operation, error: unknown) => void;
+export declare function send(operation: Operation): void;

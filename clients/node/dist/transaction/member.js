@@ -1,6 +1,7 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
-exports.Member = void 0;
+exports.fail = exports.succeed = exports.Member = void 0;
+exports.send = send;
 // One database transaction of a scope. A framework runs it as usual, on a handle that is bound to one connection. Its
 // BEGIN takes effect with the first statement, and its COMMIT returns when the outcome of the scope is known.
 const connections_js_1 = require("../branch/connections.js");
@@ -16,10 +17,13 @@ class Member {
     stage = 'opening';
     /** Set by the framework's BEGIN. */
     branch;
-    #lending = false;
-    #modes = {};
+    /** The pool from which it has asked for a connection, as long as it has not received one. */
+    waitsFor;
+    modes = {};
     /** The framework's COMMIT or ROLLBACK has returned. */
-    #over = false;
+    over = false;
+    #lending = false;
+    #savepoints;
     #committing = (0, patch_js_1.deferred)();
     #verdict = (0, patch_js_1.deferred)();
     /** `keepsConnection`: the framework's hooks may use the connection after the transaction, until they release it. */
@@ -30,6 +34,8 @@ class Member {
     }
     /** Resolves when the framework has flushed its changes and has sent COMMIT. */
     get committing() { return this.#committing.promise; }
+    /** The framework has called its callback. */
+    start() { this.stage = 'running'; }
     /** Lets that COMMIT succeed, or fail with `error`. Only the first call counts. */
     settle(error) { this.#verdict.resolve(error); }
     /** Serves the framework's checkout. Undefined: it is another checkout, such as one of a hook. */
@@ -37,12 +43,18 @@ class Member {
         if (this.#lending || this.stage !== 'opening')
             return undefined;
         this.#lending = true;
-        return this.#lend(pool).catch((error) => {
+        return this.checkOut(pool).catch((error) => {
             this.#lending = false;
             throw error;
         });
     }
-    async #lend(pool) {
+    async waitFor(pool, connection) {
+        this.waitsFor = pool;
+        const received = await connection;
+        this.waitsFor = undefined;
+        return received;
+    }
+    async checkOut(pool) {
         const released = (0, patch_js_1.deferred)();
         let lent = true;
         const lease = async () => {
@@ -52,7 +64,7 @@ class Member {
         };
         const { signal } = this.enlistments.state;
         const lender = this.keepsConnection ? { ...pool, lease } : pool;
-        const held = await connections_js_1.Held.take(this.resource, pool, lender, Infinity, signal, 'later');
+        const held = await this.waitFor(pool, connections_js_1.Held.take(this.resource, pool, lender, Infinity, signal, 'later'));
         const release = (discard) => {
             if (!lent)
                 return;
@@ -70,10 +82,10 @@ class Member {
         const borrower = {
             localCalls: [], readOnly: false, release,
             submit: (operation) => {
-                if (this.branch?.held !== held)
+                if (this.#savepoints?.branch.held !== held)
                     this.#beforeBegin(operation, held, lent ? release : undefined);
                 else
-                    this.#inside(operation, this.branch, lent && this.keepsConnection);
+                    this.#inside(operation, this.#savepoints, lent && this.keepsConnection);
             },
             abort: (why) => {
                 if (this.branch?.held === held)
@@ -87,58 +99,61 @@ class Member {
     #beforeBegin(operation, held, release) {
         const postgres = held.driver.family === 'pg';
         const kind = operation.kind ?? (0, sql_js_1.classifyUnshared)(operation.sql, postgres);
-        if (!release || this.enlistments.state.ended) {
+        if (!release || this.enlistments.state.ended || this.stage === 'dropped') {
             release?.(); // Not every framework does so after a failed BEGIN.
-            fail(operation, new errors_js_1.AssentError('NOT_ACTIVE', `${this.resource}: the connection is no longer checked out`));
+            (0, exports.fail)(operation, new errors_js_1.AssentError('NOT_ACTIVE', `${this.resource}: the connection is no longer checked out`));
         }
         else if (kind === 'begin' || kind === 'set-transaction') {
-            this.#noteModes(operation.sql, postgres);
-            if (kind === 'begin')
-                this.branch = this.enlistments.addMember(this.resource, held, this.#modes);
-            succeed(operation);
+            this.noteModes(operation.sql, postgres);
+            if (kind === 'begin') {
+                this.#savepoints = this.enlistments.addMember(this.resource, held, this.modes);
+                this.branch = this.#savepoints.branch;
+            }
+            (0, exports.succeed)(operation);
         }
         else {
             send(operation);
         }
     }
-    #inside(operation, branch, keptForHooks) {
+    #inside(operation, savepoints, keptForHooks) {
+        const { branch } = savepoints;
         const { guard, postgres } = branch;
         const kind = operation.kind ?? (0, sql_js_1.classifyUnshared)(operation.sql, postgres);
         if (kind === 'commit' && this.stage === 'returned') {
-            this.#commit(operation);
+            this.commit(operation);
         }
         else if (kind === 'rollback' && !(this.stage === 'running' && guard.inLocalTransaction)) {
             this.#rollBack(operation, branch);
         }
-        else if (this.#over && keptForHooks && !branch.held.closed) {
+        else if (this.over && keptForHooks && !branch.held.closed) {
             send(operation);
         }
         else if (kind === 'set-transaction' && !guard.used) {
-            branch.setModes(this.#noteModes(operation.sql, postgres));
-            succeed(operation);
+            branch.setModes(this.noteModes(operation.sql, postgres));
+            (0, exports.succeed)(operation);
         }
         else {
-            guard.main.submit({ ...operation, kind });
+            savepoints.submit({ ...operation, kind });
         }
     }
-    #noteModes(sql, postgres) {
-        return this.#modes = { ...this.#modes, ...(0, sql_js_1.modesIn)(sql, postgres) };
+    noteModes(sql, postgres) {
+        return this.modes = { ...this.modes, ...(0, sql_js_1.modesIn)(sql, postgres) };
     }
-    #commit(operation) {
+    commit(operation) {
         this.#committing.resolve(undefined);
         void this.#verdict.promise.then((error) => {
-            this.#over = true;
+            this.over = true;
             if (error === undefined)
-                succeed(operation);
+                (0, exports.succeed)(operation);
             else
-                fail(operation, error);
+                (0, exports.fail)(operation, error);
         });
     }
     /** Unless the commit has started, it succeeds, because an error would hide the one that has caused it. */
     #rollBack(operation, branch) {
         const { state } = this.enlistments;
-        if (state.ended && state.mayCommit() && !this.#over) {
-            fail(operation, branch.guard.refusal());
+        if (state.ended && state.mayCommit() && !this.over) {
+            (0, exports.fail)(operation, branch.guard.refusal());
             return;
         }
         // An error of the callback will be the cause. Otherwise a flush has failed, or the framework has given up.
@@ -149,20 +164,22 @@ class Member {
                 new errors_js_1.AssentError('NOT_ACTIVE', `the transaction on ${this.resource} was rolled back`, { gtrid: state.gtrid }));
         }
         void (state.ended ? Promise.resolve() : branch.abandon()).then(() => {
-            this.#over = true;
-            succeed(operation);
+            this.over = true;
+            (0, exports.succeed)(operation);
         });
     }
 }
 exports.Member = Member;
 // The driver's callbacks run outside promise chains, so that their exceptions are uncaught, as with the driver.
 const succeed = (operation) => { (0, timers_js_1.nextTick)(() => { operation.succeed(); }); };
+exports.succeed = succeed;
 const fail = (operation, error) => { (0, timers_js_1.nextTick)(() => { operation.fail(error); }); };
+exports.fail = fail;
 function send(operation) {
     try {
         operation.start(patch_js_1.ignore);
     }
     catch (error) {
-        fail(operation, error);
+        (0, exports.fail)(operation, error);
     }
 }

@@ -56,7 +56,8 @@ export declare class Transaction<Own extends Connections = Connections> {
     enlist<Source extends Connectable>(resource: string, source: Source, options?: EnlistOptions): Promise<Lent<Source>>;
     /** Takes a named lock until the transaction has ended in every database, and returns its fencing token. */
     lock(name: string, options?: LockOptions): Promise<bigint>;
-    /** Runs `hook` after the global commit, outside the transaction. An error of the hook becomes a process warning. */
+    /** Runs `hook` after the global commit, outside the transaction. An error of the hook becomes a process warning.
+     * It does not run if the nested scope that has added it fails. */
     afterCommit(hook: () => unknown): void;
     /** For `client.begin`: pools and frameworks that `work` uses take part in this transaction. If `work` throws, the
      * transaction can only roll back. */

@@ -4,6 +4,7 @@ exports.currentTransaction = exports.Transaction = void 0;
 // A global transaction, from Begin to its outcome.
 const node_crypto_1 = require("node:crypto");
 const agent_branch_js_1 = require("../branch/agent-branch.js");
+const level_js_1 = require("../branch/level.js");
 const activity_js_1 = require("../values/activity.js");
 const context_js_1 = require("../values/context.js");
 const errors_js_1 = require("../values/errors.js");
@@ -82,6 +83,7 @@ class Transaction {
      * policy it contains a secret: don't log it. */
     get context() {
         this.#state.noteOtherWork();
+        (0, level_js_1.currentLevel)(this.#state)?.noteIrreversible('a call to another service');
         const remainingMs = this.remainingMs === Infinity ? begin_options_js_1.DEFAULT_TIMEOUT_MS : this.remainingMs;
         return (0, context_js_1.writeContext)({ gtrid: this.gtrid, remainingMs, token: this.#state.token });
     }
@@ -146,12 +148,14 @@ class Transaction {
             return (0, locks_js_1.acquire)(this.#links, name, { gtrid: this.gtrid }, options, this.#state.signal, this.#state.token);
         });
     }
-    /** Runs `hook` after the global commit, outside the transaction. An error of the hook becomes a process warning. */
+    /** Runs `hook` after the global commit, outside the transaction. An error of the hook becomes a process warning.
+     * It does not run if the nested scope that has added it fails. */
     afterCommit(hook) {
         if (typeof hook !== 'function')
             throw (0, errors_js_1.invalid)(`afterCommit: the hook is of type ${typeof hook}; pass a function`);
         this.#state.checkTakesWork();
-        this.hooks.add(hook);
+        const level = (0, level_js_1.currentLevel)(this.#state);
+        this.hooks.add(level ? () => level.failure ?? hook() : hook);
     }
     /** For `client.begin`: pools and frameworks that `work` uses take part in this transaction. If `work` throws, the
      * transaction can only roll back. */
@@ -226,7 +230,7 @@ class Transaction {
         // Prisma replaces the driver's error with one of its own.
         return this.#ending.causedByTransient(error, this.enlistments.hasMembers);
     }
-    /** @internal For the test mode, in which frameworks commit by themselves. */
+    /** @internal For nested scopes, and for the test mode, in which frameworks commit by themselves. */
     checkMayCommit() {
         if (this.#state.signal.aborted)
             throw this.#state.signal.reason;
@@ -318,6 +322,7 @@ class Transaction {
     }
     #nextOpenId() { return `${this.#openId ??= (0, node_crypto_1.randomUUID)()}.${++this.#opens}`; }
     #branch(resource, options = {}) {
+        (0, level_js_1.currentLevel)(this.#state)?.noteIrreversible(`a statement through the agent of ${resource}`);
         let branch = this.#branches.get(resource);
         if (!branch) {
             if (this.enlistments.has(resource)) {

@@ -15,6 +15,12 @@ export interface Scope<Owner extends ScopeOwner = ScopeOwner> {
     readonly localCalls: readonly LocalCall[];
     /** The member of `client.scope` whose framework is checking out its connection. */
     readonly opening?: object;
+    /** The innermost nested scope. */
+    readonly level?: object;
+    /** By source: the transaction objects of the enclosing calls of `client.scope`. */
+    readonly objects?: ReadonlyMap<object, object>;
+    /** The pools that had no connection for these calls. Each function reports a use, and returns the error. */
+    readonly unavailable?: ReadonlyMap<object, () => unknown>;
 }
 /** A call that `client.close` waits for. */
 export interface Task {
@@ -30,7 +36,8 @@ export declare const currentTask: () => Task | undefined;
 export declare const inTask: <T>(task: Task, work: () => T) => T;
 export declare const inScope: <T>(tx: Scope["tx"], enlistments: ScopeOwner, work: () => T) => T;
 export declare function inLocalCall<T>(work: () => T): T;
-export declare function opening<T>(member: object, work: () => T): T;
+/** Runs `work` in the current transaction, with these parts of its scope replaced. */
+export declare function within<T>(parts: Pick<Scope, 'opening' | 'level' | 'objects' | 'unavailable'>, work: () => T): T;
 /** The innermost enclosing scope that matches. */
 export declare function findScope<Owner extends ScopeOwner>(matches: (owner: Owner) => boolean): Scope<Owner> | undefined;
 export declare const nestedTransaction: (gtrid: string) => Error;

@@ -2,7 +2,7 @@
 Object.defineProperty(exports, "__esModule", { value: true });
 exports.outside = exports.unscoped = exports.nestedTransaction = exports.inScope = exports.inTask = exports.currentTask = exports.currentScope = void 0;
 exports.inLocalCall = inLocalCall;
-exports.opening = opening;
+exports.within = within;
 exports.findScope = findScope;
 // Tracks the transaction that the running code belongs to, across promises, timers and callbacks.
 const node_async_hooks_1 = require("node:async_hooks");
@@ -22,9 +22,10 @@ function inLocalCall(work) {
     const scope = (0, exports.currentScope)();
     return scope ? enter({ ...scope, localCalls: [...scope.localCalls, {}] }, work) : work();
 }
-function opening(member, work) {
+/** Runs `work` in the current transaction, with these parts of its scope replaced. */
+function within(parts, work) {
     const scope = (0, exports.currentScope)();
-    return enter(scope && { ...scope, opening: member }, work);
+    return enter(scope && { ...scope, ...parts }, work);
 }
 /** The innermost enclosing scope that matches. */
 function findScope(matches) {

@@ -1,6 +1,6 @@
 // Runs a function as a join: work in a caller's transaction that counts whole or not at all.
 import {basename} from 'node:path';
-import {deserialize, serialize} from 'node:v8';
+import {deserialize} from 'node:v8';
 import {checkConnections, type Connections} from '../branch/connections.js';
 import type {Links} from '../branch/links.js';
 import {OwnBranches} from '../branch/own-branches.js';
@@ -15,6 +15,7 @@ import {readContext} from '../values/context.js';
 import {AssentError, invalid} from '../values/errors.js';
 import {checkOptions, type OptionTypes} from '../values/options.js';
 import {outside, type Task} from '../values/scope.js';
+import {serializeResult} from '../values/stored-result.js';
 import {Deadline, rethrowInterrupted} from '../values/time.js';
 
 export interface JoinOptions<Own extends Connections = Connections> {
@@ -35,7 +36,7 @@ const RESULT_BYTES_MAX = 1 << 20;
 
 function store(value: unknown): JoinResult {
   try {
-    const result = serialize(value);
+    const result = serializeResult(value);
     return result.length <= RESULT_BYTES_MAX ? {result} : {resultDropped: true};
   } catch {
     return {resultDropped: true};

@@ -8,6 +8,7 @@ import {checkResourceName} from '../branch/local-sql.js';
 import {OwnBranch, type Register} from '../branch/own-branch.js';
 import type {OwnBranches} from '../branch/own-branches.js';
 import type {EnlistOptions, Pool} from '../branch/pool.js';
+import {Savepoints} from '../branch/savepoints.js';
 import {refusing, type Recipient} from '../drivers/borrower.js';
 import {causesOf, driverFailure, isTransientConnectError} from '../drivers/driver-errors.js';
 import {driverOf} from '../drivers/drivers.js';
@@ -42,6 +43,8 @@ export class Enlistments {
   /** By connection: receives the calls that the transaction's function makes directly on it. */
   readonly recipients = new Map<object, Recipient>();
   readonly pools = new Map<Pool, Promise<OwnBranch>>();
+  /** By resource: the connections of scopes, including those that a nested scope is checking out. */
+  readonly members = new Map<string, Savepoints | Promise<Savepoints>>();
   /** The application has entered the transaction's scope, or has asked for its connections. */
   reached = false;
   /** The middleware has joined it, so the handler may not know that it runs in a transaction. */
@@ -92,7 +95,7 @@ export class Enlistments {
   }
 
   /** Adds the connection of a scope's member. Only its handle leads to it, never the asynchronous context. */
-  addMember(resource: string, held: Held, modes: Modes): OwnBranch {
+  addMember(resource: string, held: Held, modes: Modes): Savepoints {
     const branch = new OwnBranch(this.state, resource, this.#registerLate, held, guardMember);
     branch.native = true;
     branch.setModes(modes);
@@ -101,7 +104,34 @@ export class Enlistments {
     this.own.add(branch);
     this.guards.push(branch.guard);
     branch.admit();
-    return branch;
+    const savepoints = new Savepoints(branch);
+    this.members.set(resource, savepoints);
+    return savepoints;
+  }
+
+  /** Whether the resource has a branch that no scope can share. */
+  refusesMember(resource: string): boolean {
+    return !this.members.has(resource) && (this.has(resource) || this.usesAgent(resource));
+  }
+
+  /** For a nested scope: the connection that an earlier scope has added, or else a new one from `pool`. */
+  async shareMember(resource: string, pool: Pool): Promise<Savepoints> {
+    const known = this.members.get(resource);
+    if (known) return known;
+    const added = Held.take(resource, pool, pool, this.#waitMs, this.state.signal, 'later').then((held) => {
+      if (!this.state.ended) return this.addMember(resource, held, {});
+      held.release();
+      throw invalid(`transaction ${this.state.gtrid} has ended: await every nested scope`);
+    });
+    this.members.set(resource, added);
+    added.catch(() => this.members.delete(resource));
+    return added;
+  }
+
+  /** Without a limit, two transactions could wait for each other's pools forever. */
+  get #waitMs(): number {
+    const {left} = this.state.deadline;
+    return left === Infinity ? DEFAULT_TIMEOUT_MS : left;
   }
 
   /** For the option `connections` of a local transaction. The branch begins with its first statement, if it can. */
@@ -160,9 +190,8 @@ export class Enlistments {
     if (promotion) checkResourceName(resource);
     if (this.has(resource) || this.usesAgent(resource)) throw secondBranch(resource);
     this.#resources.add(resource);
-    // Without a limit, two transactions could wait for each other's pools forever.
-    const waitMs = state.deadline.left === Infinity ? DEFAULT_TIMEOUT_MS : state.deadline.left;
-    return Held.take(resource, source, pool, waitMs, state.signal, promotion && 'later').catch((error: unknown) => {
+    const identifies = promotion && 'later';
+    return Held.take(resource, source, pool, this.#waitMs, state.signal, identifies).catch((error: unknown) => {
       const lost = causesOf(error).find(isTransientConnectError);
       const place = {gtrid: state.gtrid, resource};
       if (lost) state.doom('BRANCH_VOTED_NO', driverFailure('connecting', lost, place, 'CONNECT'));

@@ -4,6 +4,7 @@ import {Held} from '../branch/connections.js';
 import {classifyUnshared, modesIn, type Modes} from '../branch/guards/sql.js';
 import type {OwnBranch} from '../branch/own-branch.js';
 import type {Lease, Pool} from '../branch/pool.js';
+import type {Savepoints} from '../branch/savepoints.js';
 import type {Borrower, Operation} from '../drivers/borrower.js';
 import {makeHandle} from '../drivers/handle.js';
 import {AssentError} from '../values/errors.js';
@@ -11,17 +12,21 @@ import {deferred, ignore} from '../values/patch.js';
 import {nextTick} from '../values/timers.js';
 import type {Enlistments} from './enlistments.js';
 
-/** The stage of the callback that the framework calls inside its transaction. */
-export type Stage = 'opening' | 'running' | 'returned' | 'threw';
+/** The stage of the callback that the framework calls inside its transaction. `dropped`: the framework got no
+ * connection, and the scope runs without it. */
+export type Stage = 'opening' | 'running' | 'returned' | 'threw' | 'dropped';
 
 export class Member {
   stage: Stage = 'opening';
   /** Set by the framework's BEGIN. */
   branch: OwnBranch | undefined;
-  #lending = false;
-  #modes: Modes = {};
+  /** The pool from which it has asked for a connection, as long as it has not received one. */
+  waitsFor: Pool | undefined;
+  protected modes: Modes = {};
   /** The framework's COMMIT or ROLLBACK has returned. */
-  #over = false;
+  protected over = false;
+  #lending = false;
+  #savepoints: Savepoints | undefined;
   readonly #committing = deferred<undefined>();
   readonly #verdict = deferred<unknown>();
 
@@ -31,6 +36,9 @@ export class Member {
   /** Resolves when the framework has flushed its changes and has sent COMMIT. */
   get committing(): Promise<unknown> { return this.#committing.promise; }
 
+  /** The framework has called its callback. */
+  start(): void { this.stage = 'running'; }
+
   /** Lets that COMMIT succeed, or fail with `error`. Only the first call counts. */
   settle(error?: unknown): void { this.#verdict.resolve(error); }
 
@@ -38,13 +46,20 @@ export class Member {
   lend(pool: Pool): Promise<object> | undefined {
     if (this.#lending || this.stage !== 'opening') return undefined;
     this.#lending = true;
-    return this.#lend(pool).catch((error: unknown) => {
+    return this.checkOut(pool).catch((error: unknown) => {
       this.#lending = false;
       throw error;
     });
   }
 
-  async #lend(pool: Pool): Promise<object> {
+  protected async waitFor<T>(pool: Pool, connection: Promise<T>): Promise<T> {
+    this.waitsFor = pool;
+    const received = await connection;
+    this.waitsFor = undefined;
+    return received;
+  }
+
+  protected async checkOut(pool: Pool): Promise<object> {
     const released = deferred<undefined>();
     let lent = true;
     const lease = async (): Promise<Lease> => {
@@ -54,7 +69,7 @@ export class Member {
     };
     const {signal} = this.enlistments.state;
     const lender = this.keepsConnection ? {...pool, lease} : pool;
-    const held = await Held.take(this.resource, pool, lender, Infinity, signal, 'later');
+    const held = await this.waitFor(pool, Held.take(this.resource, pool, lender, Infinity, signal, 'later'));
     const release = (discard?: boolean): void => {
       if (!lent) return;
       lent = false;
@@ -70,8 +85,8 @@ export class Member {
     const borrower: Borrower = {
       localCalls: [], readOnly: false, release,
       submit: (operation) => {
-        if (this.branch?.held !== held) this.#beforeBegin(operation, held, lent ? release : undefined);
-        else this.#inside(operation, this.branch, lent && this.keepsConnection);
+        if (this.#savepoints?.branch.held !== held) this.#beforeBegin(operation, held, lent ? release : undefined);
+        else this.#inside(operation, this.#savepoints, lent && this.keepsConnection);
       },
       abort: (why) => {
         if (this.branch?.held === held) this.branch.guard.main.abort(why);
@@ -85,43 +100,47 @@ export class Member {
   #beforeBegin(operation: Operation, held: Held, release: (() => void) | undefined): void {
     const postgres = held.driver.family === 'pg';
     const kind = operation.kind ?? classifyUnshared(operation.sql, postgres);
-    if (!release || this.enlistments.state.ended) {
+    if (!release || this.enlistments.state.ended || this.stage === 'dropped') {
       release?.();  // Not every framework does so after a failed BEGIN.
       fail(operation, new AssentError('NOT_ACTIVE', `${this.resource}: the connection is no longer checked out`));
     } else if (kind === 'begin' || kind === 'set-transaction') {
-      this.#noteModes(operation.sql, postgres);
-      if (kind === 'begin') this.branch = this.enlistments.addMember(this.resource, held, this.#modes);
+      this.noteModes(operation.sql, postgres);
+      if (kind === 'begin') {
+        this.#savepoints = this.enlistments.addMember(this.resource, held, this.modes);
+        this.branch = this.#savepoints.branch;
+      }
       succeed(operation);
     } else {
       send(operation);
     }
   }
 
-  #inside(operation: Operation, branch: OwnBranch, keptForHooks: boolean): void {
+  #inside(operation: Operation, savepoints: Savepoints, keptForHooks: boolean): void {
+    const {branch} = savepoints;
     const {guard, postgres} = branch;
     const kind = operation.kind ?? classifyUnshared(operation.sql, postgres);
     if (kind === 'commit' && this.stage === 'returned') {
-      this.#commit(operation);
+      this.commit(operation);
     } else if (kind === 'rollback' && !(this.stage === 'running' && guard.inLocalTransaction)) {
       this.#rollBack(operation, branch);
-    } else if (this.#over && keptForHooks && !branch.held.closed) {
+    } else if (this.over && keptForHooks && !branch.held.closed) {
       send(operation);
     } else if (kind === 'set-transaction' && !guard.used) {
-      branch.setModes(this.#noteModes(operation.sql, postgres));
+      branch.setModes(this.noteModes(operation.sql, postgres));
       succeed(operation);
     } else {
-      guard.main.submit({...operation, kind});
+      savepoints.submit({...operation, kind});
     }
   }
 
-  #noteModes(sql: string, postgres: boolean): Modes {
-    return this.#modes = {...this.#modes, ...modesIn(sql, postgres)};
+  protected noteModes(sql: string, postgres: boolean): Modes {
+    return this.modes = {...this.modes, ...modesIn(sql, postgres)};
   }
 
-  #commit(operation: Operation): void {
+  protected commit(operation: Operation): void {
     this.#committing.resolve(undefined);
     void this.#verdict.promise.then((error) => {
-      this.#over = true;
+      this.over = true;
       if (error === undefined) succeed(operation);
       else fail(operation, error);
     });
@@ -130,7 +149,7 @@ export class Member {
   /** Unless the commit has started, it succeeds, because an error would hide the one that has caused it. */
   #rollBack(operation: Operation, branch: OwnBranch): void {
     const {state} = this.enlistments;
-    if (state.ended && state.mayCommit() && !this.#over) {
+    if (state.ended && state.mayCommit() && !this.over) {
       fail(operation, branch.guard.refusal());
       return;
     }
@@ -142,17 +161,17 @@ export class Member {
         new AssentError('NOT_ACTIVE', `the transaction on ${this.resource} was rolled back`, {gtrid: state.gtrid}));
     }
     void (state.ended ? Promise.resolve() : branch.abandon()).then(() => {
-      this.#over = true;
+      this.over = true;
       succeed(operation);
     });
   }
 }
 
 // The driver's callbacks run outside promise chains, so that their exceptions are uncaught, as with the driver.
-const succeed = (operation: Operation): void => { nextTick(() => { operation.succeed(); }); };
-const fail = (operation: Operation, error: unknown): void => { nextTick(() => { operation.fail(error); }); };
+export const succeed = (operation: Operation): void => { nextTick(() => { operation.succeed(); }); };
+export const fail = (operation: Operation, error: unknown): void => { nextTick(() => { operation.fail(error); }); };
 
-function send(operation: Operation): void {
+export function send(operation: Operation): void {
   try {
     operation.start(ignore);
   } catch (error) {

@@ -2,6 +2,7 @@
 import {randomUUID} from 'node:crypto';
 import {AgentBranch, type BranchOptions} from '../branch/agent-branch.js';
 import type {Connectable, Connections, Lent} from '../branch/connections.js';
+import {currentLevel} from '../branch/level.js';
 import type {Links} from '../branch/links.js';
 import type {OwnBranches} from '../branch/own-branches.js';
 import type {EnlistOptions} from '../branch/pool.js';
@@ -111,6 +112,7 @@ export class Transaction<Own extends Connections = Connections> {
    * policy it contains a secret: don't log it. */
   get context(): string {
     this.#state.noteOtherWork();
+    currentLevel(this.#state)?.noteIrreversible('a call to another service');
     const remainingMs = this.remainingMs === Infinity ? DEFAULT_TIMEOUT_MS : this.remainingMs;
     return writeContext({gtrid: this.gtrid, remainingMs, token: this.#state.token});
   }
@@ -184,11 +186,13 @@ export class Transaction<Own extends Connections = Connections> {
     });
   }
 
-  /** Runs `hook` after the global commit, outside the transaction. An error of the hook becomes a process warning. */
+  /** Runs `hook` after the global commit, outside the transaction. An error of the hook becomes a process warning.
+   * It does not run if the nested scope that has added it fails. */
   afterCommit(hook: () => unknown): void {
     if (typeof hook !== 'function') throw invalid(`afterCommit: the hook is of type ${typeof hook}; pass a function`);
     this.#state.checkTakesWork();
-    this.hooks.add(hook);
+    const level = currentLevel(this.#state);
+    this.hooks.add(level ? () => level.failure ?? hook() : hook);
   }
 
   /** For `client.begin`: pools and frameworks that `work` uses take part in this transaction. If `work` throws, the
@@ -272,7 +276,7 @@ export class Transaction<Own extends Connections = Connections> {
     return this.#ending.causedByTransient(error, this.enlistments.hasMembers);
   }
 
-  /** @internal For the test mode, in which frameworks commit by themselves. */
+  /** @internal For nested scopes, and for the test mode, in which frameworks commit by themselves. */
   checkMayCommit(): void {
     if (this.#state.signal.aborted) throw this.#state.signal.reason;
     if (this.remainingMs === 0) this.#state.expire();
@@ -359,6 +363,7 @@ export class Transaction<Own extends Connections = Connections> {
   #nextOpenId(): string { return `${this.#openId ??= randomUUID()}.${++this.#opens}`; }
 
   #branch(resource: string, options: BranchOptions = {}): AgentBranch {
+    currentLevel(this.#state)?.noteIrreversible(`a statement through the agent of ${resource}`);
     let branch = this.#branches.get(resource);
     if (!branch) {
       if (this.enlistments.has(resource)) {

@@ -17,6 +17,12 @@ export interface Scope<Owner extends ScopeOwner = ScopeOwner> {
   readonly localCalls: readonly LocalCall[];
   /** The member of `client.scope` whose framework is checking out its connection. */
   readonly opening?: object;
+  /** The innermost nested scope. */
+  readonly level?: object;
+  /** By source: the transaction objects of the enclosing calls of `client.scope`. */
+  readonly objects?: ReadonlyMap<object, object>;
+  /** The pools that had no connection for these calls. Each function reports a use, and returns the error. */
+  readonly unavailable?: ReadonlyMap<object, () => unknown>;
 }
 
 /** A call that `client.close` waits for. */
@@ -47,9 +53,10 @@ export function inLocalCall<T>(work: () => T): T {
   return scope ? enter({...scope, localCalls: [...scope.localCalls, {}]}, work) : work();
 }
 
-export function opening<T>(member: object, work: () => T): T {
+/** Runs `work` in the current transaction, with these parts of its scope replaced. */
+export function within<T>(parts: Pick<Scope, 'opening' | 'level' | 'objects' | 'unavailable'>, work: () => T): T {
   const scope = currentScope();
-  return enter(scope && {...scope, opening: member}, work);
+  return enter(scope && {...scope, ...parts}, work);
 }
 
 /** The innermost enclosing scope that matches. */

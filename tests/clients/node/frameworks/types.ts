@@ -27,6 +27,9 @@ export async function main(client: Client): Promise<unknown[]> {
     if (f.isTransaction) d.rollback();
     return (await f.selectFrom('items').select('id').executeTakeFirstOrThrow()).id;
   }, {transactionOptions: {a: {readOnly: true}}, context: process.env.CONTEXT});
+  express().use(({headers}) =>
+    client.scope(sources, () => id, {context: headers['assent-transaction'], key: headers['idempotency-key']}));
+  await client.scope(sources, () => id, {context: new Headers().get('assent-transaction'), key: null});
   // @ts-expect-error: a transaction of Sequelize has no such method.
   await client.scope(sources, ({b}) => b.authenticate());
   // @ts-expect-error: there is no such source.

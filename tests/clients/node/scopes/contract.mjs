@@ -131,6 +131,40 @@ export function contract(create, resource) {
     await assertKept(resource, []);
   });
 
+  scenario('a nested scope is a savepoint, also in a database that it names first', async (model) => {
+    const {add, second, scope, source} = model;
+    const both = (id, end = ignore) =>
+      scope((mine, theirs) => add(id, mine).then(() => second.add(id, theirs)).then(end));
+    const work = async () => {
+      await assert.rejects(both(7, fail), /mine/);
+      await both(1, () => assert.rejects(both(8, fail), /mine/));
+      await assert.rejects(both(9, () => both(10).then(fail)), /mine/);
+      await assert.rejects(both(1));  // A duplicate key.
+      await Promise.all([both(2), both(3)]);
+    };
+    await assert.rejects(client.scope({}, () => both(6).then(fail)), /mine/);
+    await client.scope({[resource]: source}, ({[resource]: mine}) => add(4, mine).then(work).then(() => add(5, mine)));
+    await assertKept(resource, [1, 2, 3, 4, 5]);
+    await assertKept(other, [1, 2, 3]);
+  });
+
+  // The pool of the package mariadb keeps trying to connect. newest-orms.mjs tests a checkout that is still waiting.
+  const keepsTrying = create.name === 'withPrisma' && !postgres;
+  if (!keepsTrying) test(`scope, ${resource} ${create.name}: a source that is down fails only its users`, async (t) => {
+    const relay = await relayTo(t, postgres ? POSTGRESQL_URL : MARIADB_URL);
+    const {source, add} = await open(t, create, resource, relay.url);
+    const second = await open(t, withPool, other);
+    t.mock.method(console, 'log', ignore);  // Knex prints every failed checkout.
+    relay.refuse();
+    await assert.rejects(async () => add(7));  // Removes an idle connection from the pool.
+    const scope = (id, more) => client.scope({[resource]: source, [other]: second.source},
+      (all) => second.add(id, all[other]).then(() => more(all[resource])));
+    await scope(1, ignore);
+    await assert.rejects(scope(2, (mine) => (async () => add(2, mine))().catch(ignore)));
+    await assertKept(other, [1]);
+    await assertKept(resource, []);
+  });
+
   if (!postgres) {
     // A count of all round trips would include the pings and new connections of some pools.
     test(`scope, ${create.name}: MariaDB gets XA END with the commit, and one query for its version`, async (t) => {
@@ -201,5 +235,28 @@ export function hooks(create, resource) {
     await joined(3, ignore);
     await waitUntil(() => seen.length > 2);
     assert.deepEqual(seen, [1, 2, 3]);
+
+    const outer = (work) => client.scope({}, work);
+    await assert.rejects(outer(() => scope(9, ignore).then(fail)), /mine/);
+    await outer(() => assert.rejects(outer(() => scope(10, ignore).then(fail)), /mine/));
+    await outer(() => scope(4, ignore));
+    await waitUntil(() => seen.length > 3);
+    assert.deepEqual(seen, [1, 2, 3, 4]);
   });
+}
+
+/** @type {(t: any, create: Function) => Promise<void>} */
+export async function nestsInTestMode(t, create) {
+  t.mock.method(process, 'emitWarning', ignore);
+  const testing = await withoutServers(t, {testMode: true});
+  const {source, add} = await open(t, create, 'bank_pg');
+  const scope = (id, end = ignore) => testing.scope({bank_pg: source}, (all) => add(id, all.bank_pg).then(end));
+  const empty = (work) => testing.scope({}, work);
+  await scope(1, () => assert.rejects(scope(7, fail), /mine/).then(() => scope(2)));
+  await empty(async () => {
+    await assert.rejects(empty(() => scope(8).then(fail)), /mine/);
+    await empty(() => scope(3));
+  });
+  await assert.rejects(empty(() => scope(9).then(fail)), /mine/);
+  await assertKept('bank_pg', [1, 2, 3]);
 }

@@ -1,8 +1,9 @@
 // client.scope with Prisma and MikroORM, whose releases need a current Node.js.
 import assert from 'node:assert/strict';
 import {withTypeorm} from '../frameworks/models.mjs';
-import {assertKept, client, fail, gate, ignore, RESOURCES, test, waitUntil} from '../system/fixture.mjs';
-import {contract, hooks} from './contract.mjs';
+import {assertKept, client, fail, gate, ignore, observe, outside, RESOURCES, test, waitUntil}
+  from '../system/fixture.mjs';
+import {contract, hooks, nestsInTestMode} from './contract.mjs';
 import {assertBoth, withoutServers} from './fixture.mjs';
 import {withMikroOrm} from './mikro-orm.mjs';
 import {open} from './models.mjs';
@@ -11,6 +12,10 @@ import {withPrisma} from './prisma.mjs';
 for (const resource of RESOURCES) {
   for (const create of [withPrisma, withMikroOrm]) contract(create, resource);
   hooks(withMikroOrm, resource);
+}
+
+for (const create of [withPrisma, withMikroOrm]) {
+  test(`the test mode nests scopes of ${create.name}`, (t) => nestsInTestMode(t, create));
 }
 
 test('scope: every instance of MikroORM flushes before any database prepares', async (t) => {
@@ -24,6 +29,43 @@ test('scope: every instance of MikroORM flushes before any database prepares', a
   await assert.rejects(persist(7), {name: 'UniqueConstraintViolationException'});
   await assertKept('bank_pg', [1, 7]);
   await assertKept('bank_my', [1]);
+});
+
+test("scope: a nested scope shares MikroORM's entities, and does not undo those of the outer one", async (t) => {
+  const {source, Item} = await open(t, withMikroOrm, 'bank_pg');
+  const create = (id, end) => client.scope({bank_pg: source}, async () => {
+    const item = source.create(Item, {id, n: 0});
+    await end();
+    return item;
+  });
+  await create(1, async () => {
+    await assert.rejects(create(7, () => source.flush().then(fail)), /mine/);
+    (await create(2, ignore)).n = 5;
+  });
+  assert.deepEqual(await observe('bank_pg', 'SELECT * FROM items ORDER BY id'), [{id: 1, n: 0}, {id: 2, n: 5}]);
+});
+
+test("scope: a repeated join returns Prisma's Decimal as text", async (t) => {
+  const {source} = await open(t, withPrisma, 'bank_pg');
+  await client.transaction(async ({context}) => {
+    const call = () => client.scope({bank_pg: source},
+      ({bank_pg}) => bank_pg.$queryRaw`SELECT 12.5 AS price, 1::bigint AS id`, {context, key: 'k'});
+    assert.equal((await call())[0].price.toFixed(2), '12.50');
+    assert.deepEqual(await call(), [{price: '12.5', id: 1n}]);
+  });
+});
+
+test("scope: a connection that arrives after Prisma's maxWait does not affect the other source", async (t) => {
+  const [orders, stock] = [await open(t, withPrisma, 'bank_pg'), withPrisma(false, undefined, 1)];
+  t.after(stock.close);
+  const busy = await client.manage(stock.source).getConnection();
+  await client.scope({bank_pg: orders.source, bank_my: stock.db}, async ({bank_pg}) => {
+    await busy.release();
+    await outside(() => stock.add(2));
+    await orders.add(1, bank_pg);
+  }, {transactionOptions: {bank_my: {maxWait: 20}}});
+  await assertKept('bank_pg', [1]);
+  await assertKept('bank_my', [2]);
 });
 
 test("scope: Prisma's timeout rolls back every database", async (t) => {

@@ -1,4 +1,5 @@
 // The tests of client.scope for the oldest modules, which include neither Prisma nor MikroORM.
 import './pools.mjs';
 import './orms.mjs';
+import './nested.mjs';
 import './unawaited.mjs';

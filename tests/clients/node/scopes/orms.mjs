@@ -4,7 +4,7 @@ import {promisify} from 'node:util';
 import Cursor from 'pg-cursor';
 import * as models from '../frameworks/models.mjs';
 import {ABORTED, assertKept, client, fail, ignore, RESOURCES, test} from '../system/fixture.mjs';
-import {contract, hooks} from './contract.mjs';
+import {contract, hooks, nestsInTestMode} from './contract.mjs';
 import {withoutServers} from './fixture.mjs';
 import {open, withPool} from './models.mjs';
 
@@ -32,6 +32,25 @@ test("scope: TypeORM's subscribers write before the commit, and use the connecti
   });
   await client.scope({bank_pg: source}, ({bank_pg}, tx) => add(1, bank_pg).then(() => tx.promote()));
   await assertKept('bank_pg', [1, 2, 3]);
+});
+
+test("scope: a repeated join returns the attributes of Sequelize's models", async (t) => {
+  const {source, add} = await open(t, withSequelize, 'bank_pg');
+  await client.transaction(async ({context}) => {
+    const call = () => client.scope({bank_pg: source},
+      async ({bank_pg}) => ({items: [await add(1, bank_pg)], at: new Date(0)}), {context, key: 'k'});
+    await call();
+    assert.deepEqual(await call(), {items: [{id: 1, n: 0}], at: new Date(0)});
+  });
+});
+
+test('scope: the test mode refuses postgres.js, as production does', async (t) => {
+  t.mock.method(process, 'emitWarning', ignore);
+  const $client = Object.assign(() => undefined, {begin: fail, unsafe: fail});
+  for (const by of [client, await withoutServers(t, {testMode: true})]) {
+    await assert.rejects(by.scope({bank_pg: {$client, transaction: (work) => work({})}}, ignore), /postgres\.js/);
+    assert.throws(() => by.manage($client), /postgres\.js/);
+  }
 });
 
 test("scope: Knex's manual commit and rollback abort it", async (t) => {
@@ -69,4 +88,6 @@ for (const create of [withDrizzle, withKnex, withKysely, withSequelize, withType
     }), /end of the test/);
     await assertKept('bank_pg', []);
   });
+
+  test(`the test mode nests scopes of ${create.name}`, (t) => nestsInTestMode(t, create));
 }

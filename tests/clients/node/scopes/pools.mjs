@@ -223,7 +223,7 @@ test('scope: mistakes are refused with their remedy', async (t) => {
   await assert.rejects(client.scope(pools, fail, {context: 'g;remaining-ms=1', clientKey: 'k'}), /do not apply/);
   await assert.rejects(client.scope(pools, (all) => all.bank_pg.query('SET transaction_read_only = off'),
     {transactionOptions: {bank_pg: {readOnly: true}}}), /begun as read-only/);
-  await assert.rejects(client.scope(pools, () => client.scope(pools, fail)), /would commit independently/);
+  await assert.rejects(client.transaction(() => client.scope(pools, fail)), /would commit independently/);
 });
 
 test('the test mode needs no servers, says that it is not atomic, and nests in a test transaction', async (t) => {

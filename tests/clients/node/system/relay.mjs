@@ -21,11 +21,11 @@ export const PG_STATUS_QUERY = pg.Client.prototype.getTransactionStatus ? [] : [
  * @typedef {{send: () => void, sendEdited: (from: string, to: string) => void, loseRequest: () => void,
  *   loseReply: () => Promise<void>}} Trip
  * @typedef {{url: string, take: () => string[], at: (name: string, action: (trip: Trip) => unknown) => void,
- *   connections: () => number}} Relay
+ *   connections: () => number, refuse: () => void}} Relay
  */
 
 /** `take` returns the round trips since its last call. `at` hands the next one of that name to `action`.
- * `connections` counts those that were opened.
+ * `connections` counts those that were opened. `refuse` cuts them, and all later ones.
  * @type {(t: any, database: string) => Promise<Relay>} */
 export async function relayTo(t, database) {
   const url = new URL(database);
@@ -33,11 +33,15 @@ export async function relayTo(t, database) {
   const trips = [];
   const actions = new Map();
   let connections = 0;
+  let refusing = false;
+  const cuts = [];
   const server = createServer({noDelay: true}, (near) => {
+    if (refusing) return near.destroy();
     ++connections;
     const far = connect({host, port, noDelay: true});
     const cut = () => { for (const socket of [near, far]) socket.destroy(); };
     for (const socket of [near, far]) socket.on('error', ignore).on('close', cut);
+    cuts.push(cut);
     far.pipe(near);
     near.on('data', (bytes) => {
       const [name] = NAMES.find(([, pattern]) => pattern.test(bytes.toString()));
@@ -58,5 +62,9 @@ export async function relayTo(t, database) {
   return {
     url: url.href, take: () => trips.splice(0), at: (name, action) => { actions.set(name, action); },
     connections: () => connections,
+    refuse: () => {
+      refusing = true;
+      for (const cut of cuts) cut();
+    },
   };
 }

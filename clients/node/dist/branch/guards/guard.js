@@ -6,6 +6,7 @@ const errors_js_1 = require("../../values/errors.js");
 const patch_js_1 = require("../../values/patch.js");
 const time_js_1 = require("../../values/time.js");
 const timers_js_1 = require("../../values/timers.js");
+const level_js_1 = require("../level.js");
 const local_transactions_js_1 = require("./local-transactions.js");
 const screen_js_1 = require("./screen.js");
 const sql_js_1 = require("./sql.js");
@@ -56,6 +57,9 @@ class Guard {
             localCalls, readOnly: false,
             submit: (operation) => {
                 const kind = operation.kind ?? (0, sql_js_1.classify)(operation.sql, (0, sql_js_1.defaultSyntax)(this.session.postgres));
+                if (kind !== 'read' && !this.session.native) {
+                    (0, level_js_1.currentLevel)(this.state)?.noteIrreversible(`a statement on ${this.resource} that bypassed its sources`);
+                }
                 const admitted = this.#rules?.submit(borrower, operation, kind) ?? operation;
                 this.#queue.push(typeof admitted === 'string' ? { operation, borrower, kind, refusal: admitted } :
                     { operation: admitted, borrower, kind });

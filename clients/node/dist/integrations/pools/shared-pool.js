@@ -26,6 +26,11 @@ class SharedPool {
         const lent = (0, scope_js_1.currentScope)()?.opening?.lend(this);
         if (lent)
             return lent;
+        const current = (0, scope_js_1.currentScope)();
+        const use = current?.unavailable?.get(this);
+        // A framework that finds its transaction through the context must not write without one.
+        if (use && !current?.enlistments.state.ended)
+            return Promise.reject(use());
         const scope = this.#scope();
         return scope?.enlistments.branchOf(this).then(({ held, guard }) => {
             const handle = (0, handle_js_1.makeHandle)(held.driver.connection, guard.borrow(scope.localCalls));

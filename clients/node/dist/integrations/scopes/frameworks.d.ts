@@ -1,4 +1,5 @@
 import type { Lent } from '../../branch/connections.js';
+import type { Transaction } from '../../transaction/transaction.js';
 /** The object through which a framework or a pool works inside its transaction. */
 export type TransactionOf<Source> = Source extends {
     $transaction: unknown;
@@ -26,6 +27,10 @@ type Work = (transaction: object) => Promise<void>;
 export interface Framework {
     /** Commits if `work` resolves, and rolls back if it rejects. `committed` reports the scope's outcome to hooks. */
     run(work: Work, options: object | undefined, committed: () => boolean): unknown;
+    /** Runs `work` without a connection, if the framework has a context that must apply even then. */
+    runUnconnected?(work: Work): Promise<unknown>;
+    /** Writes the changes that it holds back for the enclosing scope, so that a nested one cannot undo them. */
+    flushEnclosing?(): unknown;
     /** The instance leads to its pool, so the application need not pass that to `client.manage`. */
     readonly owner?: object | undefined;
     /** It may call the application's listeners between the end of `work` and COMMIT. */
@@ -35,5 +40,14 @@ export interface Framework {
     /** Those hooks may send statements on the transaction's connection. */
     readonly hooksUseConnection?: boolean;
 }
-export declare function frameworkOf(resource: string, source: unknown, testMode: boolean): Framework;
+export interface Participant {
+    readonly resource: string;
+    readonly source: object;
+    readonly framework: Framework;
+    readonly options: object | undefined;
+}
+export type Body<T> = (transactions: Record<string, object>, tx: Transaction) => T | PromiseLike<T>;
+/** Also for the test mode, in which it would work. */
+export declare function refusePostgresJs(call: string, source: unknown): void;
+export declare function frameworkOf(resource: string, source: unknown, testMode: boolean, nested?: boolean): Framework;
 export {};

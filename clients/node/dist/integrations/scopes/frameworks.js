@@ -1,5 +1,6 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
+exports.refusePostgresJs = refusePostgresJs;
 exports.frameworkOf = frameworkOf;
 // How each framework, or a plain pool, runs a function in a transaction of its own. Only documented calls are used.
 const node_crypto_1 = require("node:crypto");
@@ -72,6 +73,26 @@ function typeorm(manager, owner) {
         },
     };
 }
+function mikroOrm(em, nested) {
+    return {
+        hasHooks: () => true, flushes: true,
+        run: (work, options) => {
+            const enclosing = nested && em.getTransactionContext();
+            if (!enclosing)
+                return em.transactional(work, { ...options });
+            // MikroORM's own savepoint would run the commit hooks at its release.
+            em.resetTransactionContext();
+            try {
+                return em.transactional(work, { ...options });
+            }
+            finally {
+                em.setTransactionContext(enclosing);
+            }
+        },
+        runUnconnected: (work) => em.transactional(work, { propagation: 'not_supported' }),
+        flushEnclosing: () => em.getTransactionContext() && em.flush(),
+    };
+}
 const sendOn = (connection) => async (sql) => await (connection.promise?.() ?? connection).query(sql);
 function pool(owner, checkOut, postgres) {
     return { owner, run: async (work, options = {}) => {
@@ -98,13 +119,20 @@ function pool(owner, checkOut, postgres) {
             }
         } };
 }
-function frameworkOf(resource, source, testMode) {
+/** Also for the test mode, in which it would work. */
+function refusePostgresJs(call, source) {
+    if (!(0, patch_js_1.can)(source?.$client ?? source, 'unsafe', 'begin'))
+        return;
+    throw (0, errors_js_1.invalid)(`${call}: the driver postgres.js is not supported; use a pool of pg, with drizzle-orm/node-postgres ` +
+        'for Drizzle');
+}
+function frameworkOf(resource, source, testMode, nested = false) {
+    refusePostgresJs('scope', source);
     const db = Object(source);
     if ((0, patch_js_1.can)(db, '$transaction'))
         return { run: (work, options) => interactively(db, work, options) };
-    if ((0, patch_js_1.can)(db, 'transactional')) {
-        return { run: (work, options) => db.transactional(work, { ...options }), hasHooks: () => true, flushes: true };
-    }
+    if ((0, patch_js_1.can)(db, 'transactional'))
+        return mikroOrm(db, nested && !testMode);
     if ((0, patch_js_1.can)(db, 'selectFrom'))
         return kysely(db);
     if ((0, patch_js_1.can)(db, 'getQueryInterface'))

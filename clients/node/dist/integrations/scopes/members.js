@@ -1,21 +1,28 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
 exports.Members = void 0;
-// The frameworks' transactions in one attempt of `client.scope`. They are nested, so that each framework's own context
-// applies to the body. All of them flush and reach COMMIT before the scope ends, and return from it afterwards.
 const local_sql_js_1 = require("../../branch/local-sql.js");
+const driver_errors_js_1 = require("../../drivers/driver-errors.js");
 const member_js_1 = require("../../transaction/member.js");
+const nested_member_js_1 = require("../../transaction/nested-member.js");
 const errors_js_1 = require("../../values/errors.js");
 const patch_js_1 = require("../../values/patch.js");
 const scope_js_1 = require("../../values/scope.js");
 const warnings_js_1 = require("../../values/warnings.js");
+const test_mode_js_1 = require("./test-mode.js");
 const notManaged = (resource) => (0, errors_js_1.invalid)(`scope: the source for ${resource} did not begin a ` +
     'transaction on a pool that Assent knows. For Prisma, Kysely and MikroORM, create the pool yourself and pass it to ' +
     'client.manage(pool). An object that is already in a transaction works only in the test mode. Each instance of ' +
     'MikroORM needs its own contextName');
+/** Takes the place of a transaction object, and throws the result of `use` when it is used. */
+function unusable(use) {
+    const refuse = () => { throw use(); };
+    return new Proxy(refuse, { get: (_, name) => typeof name === 'symbol' || name === 'then' ? undefined : refuse() });
+}
 class Members {
     participants;
     body;
+    level;
     #opened = [];
     #transactions = {};
     /** The members whose COMMIT waits for an outcome that another process decides. */
@@ -23,24 +30,73 @@ class Members {
     #committed = false;
     #result;
     #tx;
-    constructor(participants, body) {
+    /** `level` is set for a nested scope. */
+    constructor(participants, body, level) {
         this.participants = participants;
         this.body = body;
+        this.level = level;
     }
     /** Returns when every framework is waiting in COMMIT. In the test mode they have committed. */
     async work(tx) {
         this.#tx = tx;
         tx.enlistments.hasMembers = true;
-        if (tx.enlistments.links.testMode) {
-            await this.#nestPlainly(tx, 0);
-            return this.#result;
-        }
-        await this.#nest(tx, 0);
-        this.#waiting = this.#opened.filter(({ framework }) => framework.hasHooks?.());
+        await this.#run(tx, () => { tx.checkMayCommit(); });
         if (this.#waiting.length > 0)
             tx.hooks.addFirst(() => this.#commit(), () => { this.#abortWaiting(); });
         return this.#result;
     }
+    /** Runs a nested scope to its end. Frameworks with hooks keep waiting in COMMIT for the outcome of `tx`. */
+    async workNested(tx, level, checkLimits) {
+        const check = () => {
+            if (level.failure)
+                throw level.failure.error;
+            tx.checkMayCommit();
+            checkLimits();
+        };
+        try {
+            check();
+            await this.#run(tx, check);
+            for (const member of tx.enlistments.members.values()) {
+                const failure = member instanceof Promise ? undefined : member.failureIn(level);
+                if (failure)
+                    throw failure;
+            }
+            if (!tx.enlistments.links.testMode)
+                check();
+            await level.end();
+            tx.enlistments.state.checkTakesWork();
+        }
+        catch (error) {
+            level.fail(error);
+            await Promise.all([level.end(), this.#settle(this.#opened, () => new errors_js_1.AssentError('ABORTED', (0, errors_js_1.messageOf)(error)))]);
+            throw error;
+        }
+        if (this.#waiting.length > 0) {
+            for (const one of this.#waiting)
+                void one.finished.then(this.#warnOfHook);
+            void tx.hooks.committed().then((committed) => { if (!committed || level.failure)
+                this.#abortWaiting(); });
+            tx.hooks.add(() => level.failure ?? this.#commit());
+        }
+        await this.#settle(this.#except(this.#waiting), patch_js_1.ignore);
+        return this.#result;
+    }
+    async #run(tx, check) {
+        if (tx.enlistments.links.testMode) {
+            this.#result = await (0, test_mode_js_1.runPlainly)(tx, this.level, this.participants, this.#callBody, check);
+        }
+        else {
+            await this.#nest(tx, 0);
+            this.#waiting = this.#opened.filter(({ framework }) => framework.hasHooks?.());
+        }
+    }
+    #callBody = (transactions, tx) => {
+        const objects = new Map((0, scope_js_1.currentScope)()?.objects);
+        for (const { resource, source } of this.participants)
+            objects.set(source, transactions[resource]);
+        // A query builder runs when it is awaited, which must happen in this context.
+        return (0, scope_js_1.within)({ objects }, async () => await this.body(transactions, tx));
+    };
     /** The scope, or the join, has succeeded. Rejects with the error of a framework's hook. */
     async succeed() {
         const joined = this.#tx?.enlistments.state.origin === 'joined';
@@ -68,7 +124,9 @@ class Members {
     async #nest(tx, index) {
         const participant = this.participants[index];
         if (!participant) {
-            this.#result = await this.body(this.#transactions, tx);
+            this.#result = await this.#callBody(this.#transactions, tx);
+            if (this.level)
+                return;
             // A framework that has begun to commit hides an unfinished task: it waits for one statement and refuses the next.
             await tx.checkWork();
             tx.workChecked = !this.participants.some(({ framework }) => framework.flushes);
@@ -76,12 +134,13 @@ class Members {
         }
         const { resource, framework, options } = participant;
         const { enlistments } = tx;
-        const member = new member_js_1.Member(resource, enlistments, framework.hooksUseConnection === true && enlistments.state.origin !== 'joined');
+        const member = this.level ? new nested_member_js_1.NestedMember(resource, enlistments, this.level, options !== undefined) :
+            new member_js_1.Member(resource, enlistments, framework.hooksUseConnection === true && enlistments.state.origin !== 'joined');
         let inner;
         const callback = async (transaction) => {
-            member.stage = 'running';
             this.#transactions[resource] = transaction;
             try {
+                member.start();
                 if (!member.branch)
                     throw notManaged(resource);
                 await this.#nest(tx, index + 1);
@@ -92,7 +151,7 @@ class Members {
                 throw error;
             }
         };
-        const finished = (0, scope_js_1.opening)(member, async () => await framework.run((transaction) => inner = callback(transaction), options, () => this.#committed))
+        const finished = (0, scope_js_1.within)({ opening: member }, async () => await framework.run((transaction) => inner = callback(transaction), options, () => this.#committed))
             .then(() => undefined, (error) => ({ error }));
         this.#opened.push({ member, framework, finished });
         if (await Promise.race([member.committing.then(() => true), finished.then(() => false)]))
@@ -100,27 +159,35 @@ class Members {
         // Knex returns from a manual rollback while its callback is still running.
         const failed = await finished;
         await (failed ? inner?.catch(patch_js_1.ignore) : inner);
+        if (failed && member.waitsFor && !enlistments.state.signal.aborted) {
+            member.stage = 'dropped';
+            this.#opened.pop();
+            return this.#nestWithout(tx, index, member.waitsFor, failed.error);
+        }
         if (failed)
             throw failed.error;
         enlistments.state.checkTakesWork();
         throw (0, errors_js_1.invalid)(`scope: the framework of ${resource} has ended its transaction without COMMIT`);
     }
-    async #nestPlainly(tx, index) {
-        const participant = this.participants[index];
-        if (!participant) {
-            this.#result = await this.body(this.#transactions, tx);
-            tx.checkMayCommit();
-            this.#committed = true;
-            return;
-        }
-        const callback = { returned: false };
-        await participant.framework.run(async (transaction) => {
-            this.#transactions[participant.resource] = transaction;
-            await this.#nestPlainly(tx, index + 1);
-            callback.returned = true;
-        }, participant.options, () => this.#committed);
-        if (!callback.returned)
-            throw (0, errors_js_1.invalid)(`scope: the transaction on ${participant.resource} has ended early`);
+    /** Continues without a source that has no connection. Its `error` counts only if the source is used. */
+    async #nestWithout(tx, index, pool, error) {
+        const { resource, framework } = this.participants[index];
+        const { state } = tx.enlistments;
+        const use = () => {
+            if (this.level && !this.level.ended) {
+                this.level.fail(error);
+            }
+            else if (!state.ended) {
+                state.doom('BRANCH_VOTED_NO', (0, driver_errors_js_1.driverFailure)('connecting', error, { gtrid: state.gtrid, resource }, 'CONNECT'));
+            }
+            return error;
+        };
+        const work = (transaction) => {
+            this.#transactions[resource] = transaction;
+            return this.#nest(tx, index + 1);
+        };
+        const unavailable = new Map((0, scope_js_1.currentScope)()?.unavailable).set(pool, use);
+        await (0, scope_js_1.within)({ unavailable }, () => framework.runUnconnected?.(work) ?? work(unusable(use)));
     }
     async #commit() {
         this.#committed = true;
@@ -137,10 +204,11 @@ class Members {
             one.member.settle(errorOf(one));
         return Promise.all(opened.map(({ finished }) => finished));
     }
-    /** After a join, nobody waits for the hooks. */
+    /** After a join or a nested scope, nobody waits for the hooks. */
     #warnOfHook = (failed) => {
-        if (failed && this.#committed)
-            (0, warnings_js_1.warn)('a joined transaction was committed, but a hook failed', failed.error);
+        if (!failed || !this.#committed)
+            return;
+        (0, warnings_js_1.warn)(`a ${this.level ? 'nested scope' : 'joined transaction'} was committed, but a hook failed`, failed.error);
     };
 }
 exports.Members = Members;

@@ -1,37 +1,71 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
 exports.runScope = runScope;
-// Checks the arguments of `client.scope`, and runs it as a transaction or a join.
+// Checks the arguments of `client.scope`, and runs it as a transaction, a join or a nested scope.
 const client_js_1 = require("../../api/client.js");
 const join_js_1 = require("../../api/join.js");
 const connections_js_1 = require("../../branch/connections.js");
+const level_js_1 = require("../../branch/level.js");
 const local_sql_js_1 = require("../../branch/local-sql.js");
+const begin_options_js_1 = require("../../transaction/begin-options.js");
 const errors_js_1 = require("../../values/errors.js");
 const options_js_1 = require("../../values/options.js");
 const scope_js_1 = require("../../values/scope.js");
+const time_js_1 = require("../../values/time.js");
 const sources_js_1 = require("../pools/sources.js");
 const frameworks_js_1 = require("./frameworks.js");
 const members_js_1 = require("./members.js");
 const OPTIONS = {
     ...Object.fromEntries(Object.entries(client_js_1.TRANSACTION_OPTIONS)
         .filter(([name]) => !['connections', 'onePhase', 'localFirst', 'protocol'].includes(name))),
-    transactionOptions: 'object', context: 'any', key: 'string', fingerprint: 'string',
+    transactionOptions: 'object', context: 'any', key: 'any', fingerprint: 'string',
 };
-function checkScope(work, options) {
-    if (typeof work !== 'function')
-        throw (0, errors_js_1.invalid)('misplaced argument: write client.scope(sources, work, options)');
-    (0, options_js_1.checkOptions)('scope', options, OPTIONS);
-    if (options.context === undefined) {
-        const outer = (0, scope_js_1.findScope)(({ state }) => !state.ended);
-        if (outer)
-            throw (0, scope_js_1.nestedTransaction)(outer.enlistments.state.gtrid);
+/** `join` refuses a value that is not a string. */
+const valueOf = (header) => (((0, options_js_1.isArray)(header) && (header?.length ?? 0) <= 1 ? header?.[0] : header) ?? undefined);
+/** The transaction in which a scope without `context` is a savepoint, if any. */
+function enclosingTransaction(links) {
+    const outer = (0, scope_js_1.findScope)(({ state }) => !state.ended);
+    if (!outer)
+        return undefined;
+    const { hasMembers, servesRequest, state } = outer.enlistments;
+    if (outer.enlistments.links !== links || !(hasMembers || servesRequest))
+        throw (0, scope_js_1.nestedTransaction)(state.gtrid);
+    return outer.tx;
+}
+function checkNested({ enlistments: { promotion, state } }, options) {
+    (0, begin_options_js_1.checkBeginValues)(options);
+    if ((options.clientKey ?? valueOf(options.key)) !== undefined) {
+        throw (0, errors_js_1.invalid)('scope: a nested scope cannot have a key, because it commits with the enclosing transaction: set ' +
+            'the key there, or wrap the call in outside()');
     }
-    else if (options.clientKey ?? options.isolation) {
-        throw (0, errors_js_1.invalid)("scope: clientKey and isolation do not apply with context, because the transaction is the caller's");
+    const enclosing = promotion?.options.isolation ?? state.obtained?.plan.isolation;
+    if (options.isolation && options.isolation.toUpperCase() !== enclosing?.toUpperCase()) {
+        throw (0, errors_js_1.invalid)('scope: a nested scope cannot change the isolation of the enclosing transaction: set it there');
     }
 }
+async function runNested(tx, participants, work, { signal, timeoutMs }) {
+    const { operations, state } = tx.enlistments;
+    const deadline = new time_js_1.Deadline(timeoutMs || Infinity);
+    const checkLimits = () => {
+        signal?.throwIfAborted();
+        if (deadline.left === 0)
+            throw new errors_js_1.AssentError('ABORTED', 'the nested scope took longer than timeoutMs');
+    };
+    const run = async () => {
+        const level = new level_js_1.Level(state, (0, level_js_1.currentLevel)(state));
+        for (const { framework } of participants)
+            if (framework.flushEnclosing)
+                await framework.flushEnclosing();
+        return (0, scope_js_1.within)({ level }, () => new members_js_1.Members(participants, work, level).workNested(tx, level, checkLimits));
+    };
+    // As an operation it prevents the commit while it runs. Its failure must not.
+    const [settled] = await operations.run('a nested scope', () => Promise.allSettled([run()]));
+    if (settled.status === 'rejected')
+        throw settled.reason;
+    return settled.value;
+}
 /** In a fixed order, so that scopes cannot deadlock on two exhausted pools. */
-function participantsOf(links, sources, { transactionOptions = {} }) {
+function participantsOf(links, sources, { transactionOptions = {} }, nested) {
     (0, connections_js_1.checkConnections)(sources);
     if (Object(sources) !== sources || (0, options_js_1.isArray)(sources)) {
         throw (0, errors_js_1.invalid)('scope: pass the sources by resource, such as {orders: prisma}');
@@ -41,18 +75,31 @@ function participantsOf(links, sources, { transactionOptions = {} }) {
         throw (0, errors_js_1.invalid)(`scope: transactionOptions names ${JSON.stringify(unknown)}, which is not a source`);
     return Object.keys(sources).sort().map((resource) => {
         (0, local_sql_js_1.checkResourceName)(resource);
-        const framework = (0, frameworks_js_1.frameworkOf)(resource, sources[resource], links.testMode);
+        const source = sources[resource];
+        const framework = (0, frameworks_js_1.frameworkOf)(resource, source, links.testMode, nested);
         if (framework.owner && !links.testMode)
             (0, sources_js_1.manage)(framework.owner);
-        return { resource, framework, options: transactionOptions[resource] };
+        return { resource, source, framework, options: transactionOptions[resource] };
     });
 }
 /** @internal `attempt` runs a transaction, and repeats it as the options allow. */
 async function runScope(links, attempt, sources, work, options) {
-    checkScope(work, options);
-    const participants = participantsOf(links, sources, options);
-    const { context, key, fingerprint, label, signal } = options;
+    if (typeof work !== 'function')
+        throw (0, errors_js_1.invalid)('misplaced argument: write client.scope(sources, work, options)');
+    (0, options_js_1.checkOptions)('scope', options, OPTIONS);
+    const { fingerprint, label, signal } = options;
+    const [context, key] = [options.context, options.key].map(valueOf);
+    const enclosing = context === undefined ? enclosingTransaction(links) : undefined;
+    const participants = participantsOf(links, sources, options, enclosing !== undefined);
+    if (enclosing) {
+        checkNested(enclosing, options);
+        return runNested(enclosing, participants, work, options);
+    }
     if (context !== undefined) {
+        if (options.clientKey ?? options.isolation) {
+            throw (0, errors_js_1.invalid)('scope: clientKey and isolation do not apply with context, because the transaction is the ' +
+                "caller's");
+        }
         const members = new members_js_1.Members(participants, work);
         const result = await (0, join_js_1.join)(links, context, (tx) => members.work(tx), { key, fingerprint, label, signal })
             .catch(async (error) => { throw await members.fail(error); });

@@ -6,6 +6,7 @@ import {ignore} from '../../values/patch.js';
 import type {LocalCall} from '../../values/scope.js';
 import {finishesWithin} from '../../values/time.js';
 import {clearTimeout, nextTick, setTimeout} from '../../values/timers.js';
+import {currentLevel} from '../level.js';
 import type {SharedState} from '../shared-state.js';
 import {LocalTransactions, type BranchSession} from './local-transactions.js';
 import {excerpt, screen} from './screen.js';
@@ -78,6 +79,9 @@ export class Guard {
       localCalls, readOnly: false,
       submit: (operation) => {
         const kind = operation.kind ?? classify(operation.sql, defaultSyntax(this.session.postgres));
+        if (kind !== 'read' && !this.session.native) {
+          currentLevel(this.state)?.noteIrreversible(`a statement on ${this.resource} that bypassed its sources`);
+        }
         const admitted = this.#rules?.submit(borrower, operation, kind) ?? operation;
         this.#queue.push(typeof admitted === 'string' ? {operation, borrower, kind, refusal: admitted} :
           {operation: admitted, borrower, kind});

@@ -27,6 +27,10 @@ export class SharedPool implements Pool {
   borrow(): Promise<object> | undefined {
     const lent = (currentScope()?.opening as Member | undefined)?.lend(this);
     if (lent) return lent;
+    const current = currentScope() as Scope<Enlistments> | undefined;
+    const use = current?.unavailable?.get(this);
+    // A framework that finds its transaction through the context must not write without one.
+    if (use && !current?.enlistments.state.ended) return Promise.reject(use() as Error);
     const scope = this.#scope();
     return scope?.enlistments.branchOf(this).then(({held, guard}) => {
       const handle = makeHandle(held.driver.connection, guard.borrow(scope.localCalls));

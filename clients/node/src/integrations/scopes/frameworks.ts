@@ -2,6 +2,7 @@
 import {randomUUID} from 'node:crypto';
 import {promisify} from 'node:util';
 import type {Lent} from '../../branch/connections.js';
+import type {Transaction} from '../../transaction/transaction.js';
 import {invalid} from '../../values/errors.js';
 import {takesCallbacks} from '../../values/library-internals.js';
 import {checkIsolation, checkOptions, type Isolation} from '../../values/options.js';
@@ -24,6 +25,10 @@ type Work = (transaction: object) => Promise<void>;
 export interface Framework {
   /** Commits if `work` resolves, and rolls back if it rejects. `committed` reports the scope's outcome to hooks. */
   run(work: Work, options: object | undefined, committed: () => boolean): unknown;
+  /** Runs `work` without a connection, if the framework has a context that must apply even then. */
+  runUnconnected?(work: Work): Promise<unknown>;
+  /** Writes the changes that it holds back for the enclosing scope, so that a nested one cannot undo them. */
+  flushEnclosing?(): unknown;
   /** The instance leads to its pool, so the application need not pass that to `client.manage`. */
   readonly owner?: object | undefined;
   /** It may call the application's listeners between the end of `work` and COMMIT. */
@@ -33,6 +38,15 @@ export interface Framework {
   /** Those hooks may send statements on the transaction's connection. */
   readonly hooksUseConnection?: boolean;
 }
+
+export interface Participant {
+  readonly resource: string;
+  readonly source: object;
+  readonly framework: Framework;
+  readonly options: object | undefined;
+}
+
+export type Body<T> = (transactions: Record<string, object>, tx: Transaction) => T | PromiseLike<T>;
 
 type Methods<Names extends string> = Record<Names, Method>;
 
@@ -105,6 +119,28 @@ function typeorm(manager: Methods<'transaction'>, owner: {subscribers: readonly 
   };
 }
 
+type EntityManager =
+  Methods<'transactional' | 'flush' | 'getTransactionContext' | 'setTransactionContext' | 'resetTransactionContext'>;
+
+function mikroOrm(em: EntityManager, nested: boolean): Framework {
+  return {
+    hasHooks: () => true, flushes: true,
+    run: (work, options) => {
+      const enclosing = nested && em.getTransactionContext();
+      if (!enclosing) return em.transactional(work, {...options});
+      // MikroORM's own savepoint would run the commit hooks at its release.
+      em.resetTransactionContext();
+      try {
+        return em.transactional(work, {...options});
+      } finally {
+        em.setTransactionContext(enclosing);
+      }
+    },
+    runUnconnected: (work) => em.transactional(work, {propagation: 'not_supported'}) as Promise<unknown>,
+    flushEnclosing: () => em.getTransactionContext() && em.flush(),
+  };
+}
+
 type Connection = Methods<'query' | 'release'> & {promise?(): Methods<'query'>};
 
 const sendOn = (connection: Connection) => async (sql: string): Promise<unknown> =>
@@ -133,13 +169,19 @@ function pool(owner: object, checkOut: () => unknown, postgres: boolean): Framew
   }};
 }
 
-export function frameworkOf(resource: string, source: unknown, testMode: boolean): Framework {
+/** Also for the test mode, in which it would work. */
+export function refusePostgresJs(call: string, source: unknown): void {
+  if (!can((source as {$client?: unknown} | undefined)?.$client ?? source, 'unsafe', 'begin')) return;
+  throw invalid(`${call}: the driver postgres.js is not supported; use a pool of pg, with drizzle-orm/node-postgres ` +
+    'for Drizzle');
+}
+
+export function frameworkOf(resource: string, source: unknown, testMode: boolean, nested = false): Framework {
+  refusePostgresJs('scope', source);
   const db = Object(source) as Methods<'$transaction' | 'transactional' | 'transaction' | 'connect' | 'getConnection'> &
     Record<'client' | '$client' | 'sequelize' | 'dataSource' | 'connection', object | undefined>;
   if (can(db, '$transaction')) return {run: (work, options) => interactively(db, work, options)};
-  if (can(db, 'transactional')) {
-    return {run: (work, options) => db.transactional(work, {...options}), hasHooks: () => true, flushes: true};
-  }
+  if (can(db, 'transactional')) return mikroOrm(db as never, nested && !testMode);
   if (can(db, 'selectFrom')) return kysely(db as never);
   if (can(db, 'getQueryInterface')) return sequelize(db);
   if (can(db, 'afterCommit') && db.sequelize) return sequelize(db.sequelize as never, db);

@@ -1,19 +1,18 @@
 // The frameworks' transactions in one attempt of `client.scope`. They are nested, so that each framework's own context
 // applies to the body. All of them flush and reach COMMIT before the scope ends, and return from it afterwards.
+import type {Level} from '../../branch/level.js';
 import {isInterruption} from '../../branch/local-sql.js';
+import type {Pool} from '../../branch/pool.js';
+import {driverFailure} from '../../drivers/driver-errors.js';
 import {Member} from '../../transaction/member.js';
+import {NestedMember} from '../../transaction/nested-member.js';
 import type {Transaction} from '../../transaction/transaction.js';
 import {AbortedError, AssentError, invalid, messageOf, UnknownOutcomeError} from '../../values/errors.js';
 import {ignore} from '../../values/patch.js';
-import {opening} from '../../values/scope.js';
+import {currentScope, within} from '../../values/scope.js';
 import {warn} from '../../values/warnings.js';
-import type {Framework} from './frameworks.js';
-
-export interface Participant {
-  readonly resource: string;
-  readonly framework: Framework;
-  readonly options: object | undefined;
-}
+import type {Body, Framework, Participant} from './frameworks.js';
+import {runPlainly} from './test-mode.js';
 
 interface Opened {
   readonly member: Member;
@@ -22,12 +21,16 @@ interface Opened {
   readonly finished: Promise<{error: unknown} | undefined>;
 }
 
-type Body<T> = (transactions: Record<string, object>, tx: Transaction) => T | PromiseLike<T>;
-
 const notManaged = (resource: string): Error => invalid(`scope: the source for ${resource} did not begin a ` +
   'transaction on a pool that Assent knows. For Prisma, Kysely and MikroORM, create the pool yourself and pass it to ' +
   'client.manage(pool). An object that is already in a transaction works only in the test mode. Each instance of ' +
   'MikroORM needs its own contextName');
+
+/** Takes the place of a transaction object, and throws the result of `use` when it is used. */
+function unusable(use: () => unknown): object {
+  const refuse = (): never => { throw use(); };
+  return new Proxy(refuse, {get: (_, name) => typeof name === 'symbol' || name === 'then' ? undefined : refuse()});
+}
 
 export class Members<T> {
   readonly #opened: Opened[] = [];
@@ -38,21 +41,64 @@ export class Members<T> {
   #result: T | undefined;
   #tx: Transaction | undefined;
 
-  constructor(readonly participants: readonly Participant[], readonly body: Body<T>) {}
+  /** `level` is set for a nested scope. */
+  constructor(readonly participants: readonly Participant[], readonly body: Body<T>, readonly level?: Level) {}
 
   /** Returns when every framework is waiting in COMMIT. In the test mode they have committed. */
   async work(tx: Transaction): Promise<T> {
     this.#tx = tx;
     tx.enlistments.hasMembers = true;
-    if (tx.enlistments.links.testMode) {
-      await this.#nestPlainly(tx, 0);
-      return this.#result as T;
-    }
-    await this.#nest(tx, 0);
-    this.#waiting = this.#opened.filter(({framework}) => framework.hasHooks?.());
+    await this.#run(tx, () => { tx.checkMayCommit(); });
     if (this.#waiting.length > 0) tx.hooks.addFirst(() => this.#commit(), () => { this.#abortWaiting(); });
     return this.#result as T;
   }
+
+  /** Runs a nested scope to its end. Frameworks with hooks keep waiting in COMMIT for the outcome of `tx`. */
+  async workNested(tx: Transaction, level: Level, checkLimits: () => void): Promise<T> {
+    const check = (): void => {
+      if (level.failure) throw level.failure.error;
+      tx.checkMayCommit();
+      checkLimits();
+    };
+    try {
+      check();
+      await this.#run(tx, check);
+      for (const member of tx.enlistments.members.values()) {
+        const failure = member instanceof Promise ? undefined : member.failureIn(level);
+        if (failure) throw failure;
+      }
+      if (!tx.enlistments.links.testMode) check();
+      await level.end();
+      tx.enlistments.state.checkTakesWork();
+    } catch (error) {
+      level.fail(error);
+      await Promise.all([level.end(), this.#settle(this.#opened, () => new AssentError('ABORTED', messageOf(error)))]);
+      throw error;
+    }
+    if (this.#waiting.length > 0) {
+      for (const one of this.#waiting) void one.finished.then(this.#warnOfHook);
+      void tx.hooks.committed().then((committed) => { if (!committed || level.failure) this.#abortWaiting(); });
+      tx.hooks.add(() => level.failure ?? this.#commit());
+    }
+    await this.#settle(this.#except(this.#waiting), ignore);
+    return this.#result as T;
+  }
+
+  async #run(tx: Transaction, check: () => void): Promise<void> {
+    if (tx.enlistments.links.testMode) {
+      this.#result = await runPlainly(tx, this.level, this.participants, this.#callBody, check);
+    } else {
+      await this.#nest(tx, 0);
+      this.#waiting = this.#opened.filter(({framework}) => framework.hasHooks?.());
+    }
+  }
+
+  readonly #callBody: Body<T> = (transactions, tx) => {
+    const objects = new Map(currentScope()?.objects);
+    for (const {resource, source} of this.participants) objects.set(source, transactions[resource] as object);
+    // A query builder runs when it is awaited, which must happen in this context.
+    return within({objects}, async () => await this.body(transactions, tx));
+  };
 
   /** The scope, or the join, has succeeded. Rejects with the error of a framework's hook. */
   async succeed(): Promise<void> {
@@ -80,7 +126,8 @@ export class Members<T> {
   async #nest(tx: Transaction, index: number): Promise<void> {
     const participant = this.participants[index];
     if (!participant) {
-      this.#result = await this.body(this.#transactions, tx);
+      this.#result = await this.#callBody(this.#transactions, tx);
+      if (this.level) return;
       // A framework that has begun to commit hides an unfinished task: it waits for one statement and refuses the next.
       await tx.checkWork();
       tx.workChecked = !this.participants.some(({framework}) => framework.flushes);
@@ -88,13 +135,13 @@ export class Members<T> {
     }
     const {resource, framework, options} = participant;
     const {enlistments} = tx;
-    const member = new Member(resource, enlistments,
-      framework.hooksUseConnection === true && enlistments.state.origin !== 'joined');
+    const member = this.level ? new NestedMember(resource, enlistments, this.level, options !== undefined) :
+      new Member(resource, enlistments, framework.hooksUseConnection === true && enlistments.state.origin !== 'joined');
     let inner: Promise<void> | undefined;
     const callback = async (transaction: object): Promise<void> => {
-      member.stage = 'running';
       this.#transactions[resource] = transaction;
       try {
+        member.start();
         if (!member.branch) throw notManaged(resource);
         await this.#nest(tx, index + 1);
         member.stage = 'returned';
@@ -103,7 +150,7 @@ export class Members<T> {
         throw error;
       }
     };
-    const finished = opening(member, async () =>
+    const finished = within({opening: member}, async () =>
       await framework.run((transaction) => inner = callback(transaction), options, () => this.#committed))
       .then(() => undefined, (error: unknown) => ({error}));
     this.#opened.push({member, framework, finished});
@@ -111,26 +158,34 @@ export class Members<T> {
     // Knex returns from a manual rollback while its callback is still running.
     const failed = await finished;
     await (failed ? inner?.catch(ignore) : inner);
+    if (failed && member.waitsFor && !enlistments.state.signal.aborted) {
+      member.stage = 'dropped';
+      this.#opened.pop();
+      return this.#nestWithout(tx, index, member.waitsFor, failed.error);
+    }
     if (failed) throw failed.error;
     enlistments.state.checkTakesWork();
     throw invalid(`scope: the framework of ${resource} has ended its transaction without COMMIT`);
   }
 
-  async #nestPlainly(tx: Transaction, index: number): Promise<void> {
-    const participant = this.participants[index];
-    if (!participant) {
-      this.#result = await this.body(this.#transactions, tx);
-      tx.checkMayCommit();
-      this.#committed = true;
-      return;
-    }
-    const callback = {returned: false};
-    await participant.framework.run(async (transaction) => {
-      this.#transactions[participant.resource] = transaction;
-      await this.#nestPlainly(tx, index + 1);
-      callback.returned = true;
-    }, participant.options, () => this.#committed);
-    if (!callback.returned) throw invalid(`scope: the transaction on ${participant.resource} has ended early`);
+  /** Continues without a source that has no connection. Its `error` counts only if the source is used. */
+  async #nestWithout(tx: Transaction, index: number, pool: Pool, error: unknown): Promise<void> {
+    const {resource, framework} = this.participants[index] as Participant;
+    const {state} = tx.enlistments;
+    const use = (): unknown => {
+      if (this.level && !this.level.ended) {
+        this.level.fail(error);
+      } else if (!state.ended) {
+        state.doom('BRANCH_VOTED_NO', driverFailure('connecting', error, {gtrid: state.gtrid, resource}, 'CONNECT'));
+      }
+      return error;
+    };
+    const work = (transaction: object): Promise<void> => {
+      this.#transactions[resource] = transaction;
+      return this.#nest(tx, index + 1);
+    };
+    const unavailable = new Map(currentScope()?.unavailable).set(pool, use);
+    await within({unavailable}, () => framework.runUnconnected?.(work) ?? work(unusable(use)));
   }
 
   async #commit(): Promise<void> {
@@ -151,8 +206,9 @@ export class Members<T> {
     return Promise.all(opened.map(({finished}) => finished));
   }
 
-  /** After a join, nobody waits for the hooks. */
+  /** After a join or a nested scope, nobody waits for the hooks. */
   readonly #warnOfHook = (failed: {error: unknown} | undefined): void => {
-    if (failed && this.#committed) warn('a joined transaction was committed, but a hook failed', failed.error);
+    if (!failed || !this.#committed) return;
+    warn(`a ${this.level ? 'nested scope' : 'joined transaction'} was committed, but a hook failed`, failed.error);
   };
 }

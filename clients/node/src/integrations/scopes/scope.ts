@@ -1,17 +1,20 @@
-// Checks the arguments of `client.scope`, and runs it as a transaction or a join.
+// Checks the arguments of `client.scope`, and runs it as a transaction, a join or a nested scope.
 import {TRANSACTION_OPTIONS, type Attempt, type TransactionOptions} from '../../api/client.js';
 import {join} from '../../api/join.js';
 import {checkConnections, type Connections} from '../../branch/connections.js';
+import {currentLevel, Level} from '../../branch/level.js';
 import type {Links} from '../../branch/links.js';
 import {checkResourceName} from '../../branch/local-sql.js';
+import {checkBeginValues} from '../../transaction/begin-options.js';
 import type {Enlistments} from '../../transaction/enlistments.js';
 import type {Transaction} from '../../transaction/transaction.js';
-import {invalid} from '../../values/errors.js';
+import {AssentError, invalid} from '../../values/errors.js';
 import {checkOptions, isArray} from '../../values/options.js';
-import {findScope, nestedTransaction} from '../../values/scope.js';
+import {findScope, nestedTransaction, within} from '../../values/scope.js';
+import {Deadline} from '../../values/time.js';
 import {manage} from '../pools/sources.js';
-import {frameworkOf, type TransactionOf} from './frameworks.js';
-import {Members, type Participant} from './members.js';
+import {frameworkOf, type Participant, type TransactionOf} from './frameworks.js';
+import {Members} from './members.js';
 
 /** By resource: an instance of a supported framework, or a pool of pg or mysql2. */
 export type Sources = Readonly<Record<string, object>>;
@@ -22,14 +25,17 @@ export type Transactions<Of extends Sources> = {readonly [Resource in keyof Of]:
 export type ScopeWork<Of extends Sources, T> =
   (transactions: Transactions<Of>, tx: Transaction) => T | PromiseLike<T>;
 
+/** A header, as Node.js, the Fetch API or gRPC returns it. `null` and `[]` mean that it is absent. */
+type Header = string | readonly (string | Uint8Array)[] | null | undefined;
+
 export interface ScopeOptions<Of extends Sources = Sources>
   extends Omit<TransactionOptions, 'connections' | 'onePhase' | 'localFirst' | 'protocol'> {
   /** By resource: the options of the framework's transaction, such as `{isolationLevel: 'Serializable'}`. */
   transactionOptions?: {readonly [Resource in keyof Of]?: object};
   /** The request's header `assent-transaction`. If it is set, the scope joins the caller's transaction. */
-  context?: string | readonly string[] | undefined;
+  context?: Header;
   /** With `context`: the idempotency key of the join. A repeated call returns a clone of the first result. */
-  key?: string | undefined;
+  key?: Header;
   /** With `key`: a digest of the request. The same key with another fingerprint is refused. */
   fingerprint?: string | undefined;
 }
@@ -37,22 +43,56 @@ export interface ScopeOptions<Of extends Sources = Sources>
 const OPTIONS = {
   ...Object.fromEntries(Object.entries(TRANSACTION_OPTIONS)
     .filter(([name]) => !['connections', 'onePhase', 'localFirst', 'protocol'].includes(name))),
-  transactionOptions: 'object', context: 'any', key: 'string', fingerprint: 'string',
+  transactionOptions: 'object', context: 'any', key: 'any', fingerprint: 'string',
 };
 
-function checkScope(work: unknown, options: ScopeOptions): void {
-  if (typeof work !== 'function') throw invalid('misplaced argument: write client.scope(sources, work, options)');
-  checkOptions('scope', options, OPTIONS);
-  if (options.context === undefined) {
-    const outer = findScope<Enlistments>(({state}) => !state.ended);
-    if (outer) throw nestedTransaction(outer.enlistments.state.gtrid);
-  } else if (options.clientKey ?? options.isolation) {
-    throw invalid("scope: clientKey and isolation do not apply with context, because the transaction is the caller's");
+/** `join` refuses a value that is not a string. */
+const valueOf = (header: Header): string | undefined =>
+  ((isArray(header) && (header?.length ?? 0) <= 1 ? header?.[0] : header) ?? undefined) as string | undefined;
+
+/** The transaction in which a scope without `context` is a savepoint, if any. */
+function enclosingTransaction(links: Links): Transaction | undefined {
+  const outer = findScope<Enlistments>(({state}) => !state.ended);
+  if (!outer) return undefined;
+  const {hasMembers, servesRequest, state} = outer.enlistments;
+  if (outer.enlistments.links !== links || !(hasMembers || servesRequest)) throw nestedTransaction(state.gtrid);
+  return outer.tx as Transaction;
+}
+
+function checkNested({enlistments: {promotion, state}}: Transaction, options: ScopeOptions): void {
+  checkBeginValues(options);
+  if ((options.clientKey ?? valueOf(options.key)) !== undefined) {
+    throw invalid('scope: a nested scope cannot have a key, because it commits with the enclosing transaction: set ' +
+      'the key there, or wrap the call in outside()');
+  }
+  const enclosing = promotion?.options.isolation ?? state.obtained?.plan.isolation;
+  if (options.isolation && options.isolation.toUpperCase() !== enclosing?.toUpperCase()) {
+    throw invalid('scope: a nested scope cannot change the isolation of the enclosing transaction: set it there');
   }
 }
 
+async function runNested<T>(tx: Transaction, participants: readonly Participant[], work: ScopeWork<Sources, T>,
+  {signal, timeoutMs}: ScopeOptions): Promise<T> {
+  const {operations, state} = tx.enlistments;
+  const deadline = new Deadline(timeoutMs || Infinity);
+  const checkLimits = (): void => {
+    signal?.throwIfAborted();
+    if (deadline.left === 0) throw new AssentError('ABORTED', 'the nested scope took longer than timeoutMs');
+  };
+  const run = async (): Promise<T> => {
+    const level = new Level(state, currentLevel(state));
+    for (const {framework} of participants) if (framework.flushEnclosing) await framework.flushEnclosing();
+    return within({level}, () => new Members(participants, work, level).workNested(tx, level, checkLimits));
+  };
+  // As an operation it prevents the commit while it runs. Its failure must not.
+  const [settled] = await operations.run('a nested scope', () => Promise.allSettled([run()]));
+  if (settled.status === 'rejected') throw settled.reason;
+  return settled.value;
+}
+
 /** In a fixed order, so that scopes cannot deadlock on two exhausted pools. */
-function participantsOf(links: Links, sources: Sources, {transactionOptions = {}}: ScopeOptions): Participant[] {
+function participantsOf(links: Links, sources: Sources, {transactionOptions = {}}: ScopeOptions, nested: boolean):
+  Participant[] {
   checkConnections(sources);
   if (Object(sources) !== sources || isArray(sources)) {
     throw invalid('scope: pass the sources by resource, such as {orders: prisma}');
@@ -61,9 +101,10 @@ function participantsOf(links: Links, sources: Sources, {transactionOptions = {}
   if (unknown) throw invalid(`scope: transactionOptions names ${JSON.stringify(unknown)}, which is not a source`);
   return Object.keys(sources).sort().map((resource) => {
     checkResourceName(resource);
-    const framework = frameworkOf(resource, sources[resource], links.testMode);
+    const source = sources[resource] as object;
+    const framework = frameworkOf(resource, source, links.testMode, nested);
     if (framework.owner && !links.testMode) manage(framework.owner);
-    return {resource, framework, options: transactionOptions[resource]};
+    return {resource, source, framework, options: transactionOptions[resource]};
   });
 }
 
@@ -71,10 +112,21 @@ function participantsOf(links: Links, sources: Sources, {transactionOptions = {}
 export async function runScope<T>(links: Links,
   attempt: (options: TransactionOptions, next: () => Attempt<Connections, T>) => Promise<T | undefined>,
   sources: Sources, work: ScopeWork<Sources, T>, options: ScopeOptions): Promise<T | undefined> {
-  checkScope(work, options);
-  const participants = participantsOf(links, sources, options);
-  const {context, key, fingerprint, label, signal} = options;
+  if (typeof work !== 'function') throw invalid('misplaced argument: write client.scope(sources, work, options)');
+  checkOptions('scope', options, OPTIONS);
+  const {fingerprint, label, signal} = options;
+  const [context, key] = [options.context, options.key].map(valueOf);
+  const enclosing = context === undefined ? enclosingTransaction(links) : undefined;
+  const participants = participantsOf(links, sources, options, enclosing !== undefined);
+  if (enclosing) {
+    checkNested(enclosing, options);
+    return runNested(enclosing, participants, work, options);
+  }
   if (context !== undefined) {
+    if (options.clientKey ?? options.isolation) {
+      throw invalid('scope: clientKey and isolation do not apply with context, because the transaction is the ' +
+        "caller's");
+    }
     const members = new Members(participants, work);
     const result = await join(links, context, (tx) => members.work(tx), {key, fingerprint, label, signal})
       .catch(async (error: unknown) => { throw await members.fail(error); });

@@ -1,0 +1,63 @@
+"use strict";
+Object.defineProperty(exports, "__esModule", { value: true });
+exports.currentLevel = exports.Level = exports.tick = void 0;
+// A scope inside another scope, or inside a request that the middleware has joined.
+const errors_js_1 = require("../values/errors.js");
+const scope_js_1 = require("../values/scope.js");
+let clock = 0;
+/** Orders levels, savepoints and statements. */
+const tick = () => ++clock;
+exports.tick = tick;
+class Level {
+    state;
+    parent;
+    began = (0, exports.tick)();
+    /** The enclosing levels, outermost first, and this one. */
+    path;
+    /** Its scope has returned or thrown. */
+    ended = false;
+    #failure;
+    /** Work that no savepoint can undo. */
+    #irreversible;
+    /** One for each of its savepoints. */
+    #endings = new Set();
+    constructor(state, parent) {
+        this.state = state;
+        this.parent = parent;
+        this.path = [...parent?.path ?? [], this];
+    }
+    /** Set if it, or an enclosing level, has failed: its work does not count. */
+    get failure() { return this.#failure ?? this.parent?.failure; }
+    contains(other) { return other?.path.includes(this) ?? false; }
+    fail(error) {
+        this.#failure ??= { error };
+        if (this.#irreversible)
+            this.abort(this.#irreversible);
+    }
+    noteIrreversible(work) {
+        for (const level of this.path)
+            level.#irreversible ??= work;
+        if (this.failure)
+            this.abort(work);
+    }
+    /** The whole transaction takes the place of the savepoint. */
+    abort(work) {
+        if (this.state.ended)
+            return;
+        const cause = this.failure?.error;
+        this.state.doom('CLIENT_ROLLBACK', new errors_js_1.AssentError('ABORTED', 'a nested scope has failed, and cannot be rolled ' +
+            `back alone because of ${work}: ${(0, errors_js_1.messageOf)(cause)}`, { gtrid: this.state.gtrid, cause }));
+    }
+    onEnd(ending) { this.#endings.add(ending); }
+    /** Releases its savepoints, or rolls back to them after a failure. */
+    async end() {
+        this.ended = true;
+        const endings = [...this.#endings];
+        this.#endings.clear();
+        await Promise.all(endings.map((ending) => ending()));
+    }
+}
+exports.Level = Level;
+/** The innermost level of this transaction to which the running code belongs. */
+const currentLevel = (state) => (0, scope_js_1.findScope)((one) => one.state === state)?.level;
+exports.currentLevel = currentLevel;

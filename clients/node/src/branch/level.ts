@@ -1,0 +1,63 @@
+// A scope inside another scope, or inside a request that the middleware has joined.
+import {AssentError, messageOf} from '../values/errors.js';
+import {findScope, type ScopeOwner} from '../values/scope.js';
+import type {SharedState} from './shared-state.js';
+
+let clock = 0;
+
+/** Orders levels, savepoints and statements. */
+export const tick = (): number => ++clock;
+
+export class Level {
+  readonly began = tick();
+  /** The enclosing levels, outermost first, and this one. */
+  readonly path: readonly Level[];
+  /** Its scope has returned or thrown. */
+  ended = false;
+  #failure: {readonly error: unknown} | undefined;
+  /** Work that no savepoint can undo. */
+  #irreversible: string | undefined;
+  /** One for each of its savepoints. */
+  readonly #endings = new Set<() => Promise<void>>();
+
+  constructor(readonly state: SharedState, readonly parent: Level | undefined) {
+    this.path = [...parent?.path ?? [], this];
+  }
+
+  /** Set if it, or an enclosing level, has failed: its work does not count. */
+  get failure(): {readonly error: unknown} | undefined { return this.#failure ?? this.parent?.failure; }
+
+  contains(other: Level | undefined): boolean { return other?.path.includes(this) ?? false; }
+
+  fail(error: unknown): void {
+    this.#failure ??= {error};
+    if (this.#irreversible) this.abort(this.#irreversible);
+  }
+
+  noteIrreversible(work: string): void {
+    for (const level of this.path) level.#irreversible ??= work;
+    if (this.failure) this.abort(work);
+  }
+
+  /** The whole transaction takes the place of the savepoint. */
+  abort(work: string): void {
+    if (this.state.ended) return;
+    const cause = this.failure?.error;
+    this.state.doom('CLIENT_ROLLBACK', new AssentError('ABORTED', 'a nested scope has failed, and cannot be rolled ' +
+      `back alone because of ${work}: ${messageOf(cause)}`, {gtrid: this.state.gtrid, cause}));
+  }
+
+  onEnd(ending: () => Promise<void>): void { this.#endings.add(ending); }
+
+  /** Releases its savepoints, or rolls back to them after a failure. */
+  async end(): Promise<void> {
+    this.ended = true;
+    const endings = [...this.#endings];
+    this.#endings.clear();
+    await Promise.all(endings.map((ending) => ending()));
+  }
+}
+
+/** The innermost level of this transaction to which the running code belongs. */
+export const currentLevel = (state: SharedState): Level | undefined =>
+  findScope<ScopeOwner & {state: object}>((one) => one.state === state)?.level as Level | undefined;
