@@ -1,8 +1,9 @@
 import { Client as OwnClient } from './client.js';
+import * as nest from './integrations/scopes/nest.js';
 import * as transactions from './transaction/transaction.js';
 import * as decimals from './values/decimal.js';
 import * as errors from './values/errors.js';
-export declare const Client: typeof OwnClient, currentTransaction: () => transactions.Transaction | undefined, decimal: typeof decimals.decimal, outside: <T>(work: () => T | PromiseLike<T>) => Promise<T>;
+export declare const Client: typeof OwnClient, currentTransaction: () => transactions.Transaction | undefined, decimal: typeof decimals.decimal, nestAdapter: typeof nest.nestAdapter, outside: <T>(work: () => T | PromiseLike<T>) => Promise<T>;
 export declare const AbortedError: typeof errors.AbortedError, AssentError: typeof errors.AssentError, AtomicityViolatedError: typeof errors.AtomicityViolatedError, StatementError: typeof errors.StatementError, UnknownOutcomeError: typeof errors.UnknownOutcomeError;
 export type Client = OwnClient;
 export type AbortedError = errors.AbortedError;
@@ -20,6 +21,7 @@ export type { BatchOptions, ResourceStatement } from './api/batch.js';
 export type { EnlistOptions } from './branch/pool.js';
 export type { Middleware, MiddlewareOptions } from './integrations/http/middleware.js';
 export type { ScopeOptions, Sources, Transactions } from './integrations/scopes/scope.js';
+export type { NestAdapter, NestAdapterOptions } from './integrations/scopes/nest.js';
 export type { TransactionOf } from './integrations/scopes/frameworks.js';
 export type { JoinOptions } from './api/join.js';
 export type { LockOptions, NamedLock } from './transaction/locks.js';

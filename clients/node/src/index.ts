@@ -1,6 +1,7 @@
 // What `import ... from 'assent'` gives.
 import {Client as OwnClient} from './client.js';
 import {shareAmongCopies} from './values/copies.js';
+import * as nest from './integrations/scopes/nest.js';
 import * as transactions from './transaction/transaction.js';
 import * as decimals from './values/decimal.js';
 import * as errors from './values/errors.js';
@@ -8,10 +9,10 @@ import * as scope from './values/scope.js';
 
 const shared = shareAmongCopies({
   Client: OwnClient, errors, currentTransaction: transactions.currentTransaction, decimal: decimals.decimal,
-  outside: scope.outside,
+  nestAdapter: nest.nestAdapter, outside: scope.outside,
 });
 
-export const {Client, currentTransaction, decimal, outside} = shared;
+export const {Client, currentTransaction, decimal, nestAdapter, outside} = shared;
 export const {AbortedError, AssentError, AtomicityViolatedError, StatementError, UnknownOutcomeError} = shared.errors;
 
 export type Client = OwnClient;
@@ -30,6 +31,7 @@ export type {BatchOptions, ResourceStatement} from './api/batch.js';
 export type {EnlistOptions} from './branch/pool.js';
 export type {Middleware, MiddlewareOptions} from './integrations/http/middleware.js';
 export type {ScopeOptions, Sources, Transactions} from './integrations/scopes/scope.js';
+export type {NestAdapter, NestAdapterOptions} from './integrations/scopes/nest.js';
 export type {TransactionOf} from './integrations/scopes/frameworks.js';
 export type {JoinOptions} from './api/join.js';
 export type {LockOptions, NamedLock} from './transaction/locks.js';
