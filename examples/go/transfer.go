@@ -45,7 +45,7 @@ func updateOneRow(ctx context.Context, db *sql.DB, query string, args ...any) er
 }
 
 func transfer(ctx context.Context, from, to, amount int64) error {
-	client, err := assent.NewClient(assent.Config{})
+	client, err := assent.NewClient(assent.Config{Safeguards: true})
 	if err != nil {
 		return err
 	}

@@ -33,6 +33,9 @@ type Config struct {
 	OnePhase bool
 	// LocalFirst is the default of the option LocalFirst.
 	LocalFirst bool
+	// Safeguards turns on the rules of scopes that could change a program written for 0.4.0: the rollback of a
+	// sql.Tx then undoes only its own statements. The variable ASSENT_SAFEGUARDS=1 also sets it.
+	Safeguards bool
 	// TestMode is for an application's unit tests. The client then uses no servers, and commits the databases of a
 	// transaction one after another, which is not atomic.
 	TestMode bool

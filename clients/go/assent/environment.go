@@ -4,6 +4,7 @@ import (
 	"crypto/tls"
 	"fmt"
 	"os"
+	"strconv"
 	"strings"
 
 	"assent.example/assent.git/clients/go/internal/transport"
@@ -13,6 +14,7 @@ import (
 const (
 	coordinatorsVariable = "ASSENT_COORDINATORS"
 	agentsVariable       = "ASSENT_AGENTS"
+	safeguardsVariable   = "ASSENT_SAFEGUARDS"
 	caVariable           = "ASSENT_TLS_CA_FILE"
 	certVariable         = "ASSENT_TLS_CERT_FILE"
 	keyVariable          = "ASSENT_TLS_KEY_FILE"
@@ -21,6 +23,12 @@ const (
 
 // readEnvironment supplies what the program has omitted (docs/internals/clients.md, section 6).
 func (c *Config) readEnvironment() error {
+	if value := strings.TrimSpace(os.Getenv(safeguardsVariable)); value != "" && !c.Safeguards {
+		var err error
+		if c.Safeguards, err = strconv.ParseBool(value); err != nil {
+			return values.Invalid("%s is %q: set it to 1 or 0", safeguardsVariable, value)
+		}
+	}
 	agents := strings.TrimSpace(os.Getenv(agentsVariable))
 	if agents != "" && len(c.Agents)+len(c.ResourceAgents)+len(c.ResourceAgentLists) == 0 {
 		if err := c.readAgents(agents); err != nil {

@@ -15,6 +15,18 @@ func TestAgentsFromTheEnvironment(t *testing.T) {
 	}
 }
 
+func TestSafeguardsFromTheEnvironment(t *testing.T) {
+	for value, want := range map[string]bool{"": false, "0": false, "1": true, " true ": true} {
+		t.Setenv("ASSENT_SAFEGUARDS", value)
+		var config Config
+		if err := config.complete(); err != nil || config.Safeguards != want {
+			t.Errorf("%q: got %v, %v", value, config.Safeguards, err)
+		}
+	}
+	t.Setenv("ASSENT_SAFEGUARDS", "maybe")
+	expectInvalid(t, `ASSENT_SAFEGUARDS is "maybe"`, new(Config).complete())
+}
+
 func TestBadVariableMattersOnlyWithoutOptions(t *testing.T) {
 	t.Setenv("ASSENT_COORDINATORS", "a:1")
 	for name, value := range map[string]string{"ASSENT_COORDINATORS": "db=a:1", "ASSENT_AGENTS": "=a:1",

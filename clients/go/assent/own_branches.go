@@ -144,7 +144,8 @@ func (tx *Tx) ownBranch(source own.Source) (*own.Branch, error) {
 		return nil, values.Invalid("%s: a snapshot reads only through the agents: use Tx.Query", source.Resource)
 	}
 	branch := own.NewBranch(source, own.Settings{Client: tx.client.id, InJoin: tx.joinID != "",
-		PrimaryCheck: tx.client.intervals.PrimaryCheck, TestMode: tx.client.config.TestMode, TxDecides: tx.txDecides})
+		PrimaryCheck: tx.client.intervals.PrimaryCheck, TestMode: tx.client.config.TestMode,
+		Safeguards: tx.client.config.Safeguards, TxDecides: tx.txDecides})
 	tx.own = append(tx.own, branch)
 	return branch, nil
 }

@@ -40,10 +40,12 @@ func beginMember(ctx context.Context, branch own.Handle, resource string, option
 			"IsoLevel and AccessMode, to constants of pgx", resource, options))
 	}
 	// In pgx the end of ctx does not end the transaction.
-	member, err := branch.Begin(context.Background(), sql.TxOptions{Isolation: level, ReadOnly: options.AccessMode == pgx.ReadOnly})
+	mode := sql.TxOptions{Isolation: level, ReadOnly: options.AccessMode == pgx.ReadOnly}
+	member, err := branch.Begin(context.Background(), mode)
 	if err != nil {
 		return nil, err
 	}
+	member.MakeUndoable()
 	conn, err := pgxshared.Run(ctx, member.Handle(), func(_ context.Context, conn *pgx.Conn) (*pgx.Conn, error) { return conn, nil })
 	if err != nil {
 		return nil, err

@@ -32,8 +32,8 @@ func OpenPool(resource string, pool *pgxpool.Pool) *Pool {
 // Begin is BeginTx with the default options.
 func (p *Pool) Begin(ctx context.Context) (pgx.Tx, error) { return p.BeginTx(ctx, pgx.TxOptions{}) }
 
-// BeginTx is as in pgxpool.Pool. In an Assent transaction the result is a savepoint, like a sql.Tx of
-// assentsql.OpenDB, and accepts only the options IsoLevel and AccessMode.
+// BeginTx is as in pgxpool.Pool. In an Assent transaction the result is a savepoint, also without
+// Config.Safeguards, and accepts only the options IsoLevel and AccessMode.
 func (p *Pool) BeginTx(ctx context.Context, options pgx.TxOptions) (pgx.Tx, error) {
 	if host := own.HostOf(ctx); host != nil {
 		return beginMember(ctx, own.NewTolerantHandle(host, p.source), p.source.Resource, options)

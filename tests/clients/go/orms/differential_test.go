@@ -23,6 +23,7 @@ type experiment struct {
 	tables                 [2]table
 	plain, first, second   *gorm.DB // Each has its own pool. The last two are those of OpenDB.
 	local, global, service *assent.Client
+	safeguarded            *assent.Client
 }
 
 type arrangement func(ctx context.Context, trace *[]string) error
@@ -101,7 +102,8 @@ func TestDifferential(t *testing.T) {
 		t.Run(s.resource, func(t *testing.T) {
 			e := experiment{[2]table{s.table(t, tableNames[0]), s.table(t, tableNames[1])},
 				openGORM(t, s, s.pool(t), gorm.Config{}), openGORM(t, s, s.open(t), gorm.Config{}),
-				openGORM(t, s, s.open(t), gorm.Config{}), localClient(t), newClient(t, assent.Config{}), newClient(t, assent.Config{})}
+				openGORM(t, s, s.open(t), gorm.Config{}), localClient(t), newClient(t, assent.Config{}), newClient(t, assent.Config{}),
+				newClient(t, assent.Config{Safeguards: true})}
 			committed := 0
 			for seed := firstSeed; seed < firstSeed+programs; seed++ {
 				if e.compare(t, seed) {
@@ -146,7 +148,7 @@ func (e experiment) compare(t *testing.T, seed int) bool {
 	}
 	if !separable { // The other programs run in two services instead.
 		if separate := e.observe(handled(e.plain)); separate.result == "ok" {
-			check("handled failures", e.observe(inScope(e.local, handled(e.first))), separate)
+			check("handled failures", e.observe(inScope(e.safeguarded, handled(e.first))), separate)
 		}
 	}
 

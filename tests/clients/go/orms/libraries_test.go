@@ -221,6 +221,7 @@ func TestLibrariesOnOneDatabase(t *testing.T) {
 }
 
 func TestLibrariesContinueAfterARollback(t *testing.T) {
+	t.Setenv("ASSENT_SAFEGUARDS", "1")
 	for _, s := range servers {
 		items := s.table(t, "items")
 		for name, open := range libraries {

@@ -9,6 +9,9 @@ import (
 	"github.com/lib/pq"
 )
 
+// useSafeguards applies to the clients that the test creates afterwards.
+func useSafeguards(t *testing.T) { t.Setenv("ASSENT_SAFEGUARDS", "1") }
+
 // undone runs statements in a sql.Tx, calls then, and rolls back.
 func (db connected) undone(ctx context.Context, then func(), queries ...string) {
 	inTx(ctx, db.DB, nil, func(tx *sql.Tx) error {
@@ -22,7 +25,18 @@ func (db connected) undone(ctx context.Context, then func(), queries ...string) 
 	})
 }
 
+func TestScopeTxAbortsItsScopeWithoutSafeguards(t *testing.T) {
+	forEachLocalDriver(t, func(t *testing.T, f localFixture) {
+		says(t, f.scope(func(ctx context.Context) error {
+			f.db.undone(ctx, nil, f.insert("x"))
+			return nil
+		}), "Config.Safeguards")
+		f.keeps("")
+	})
+}
+
 func TestScopeTxUndoesOnlyItsOwnStatements(t *testing.T) {
+	useSafeguards(t)
 	forEachLocalDriver(t, func(t *testing.T, f localFixture) {
 		for _, client := range []*assent.Client{f.client, testModeClient(t)} {
 			must(t, client.Scope(ctx, func(ctx context.Context) error {
@@ -42,6 +56,7 @@ func TestScopeTxUndoesOnlyItsOwnStatements(t *testing.T) {
 }
 
 func TestScopeTxLeavesTheApplicationsSavepoints(t *testing.T) {
+	useSafeguards(t)
 	forEachLocalDriver(t, func(t *testing.T, f localFixture) {
 		must(t, f.scope(func(ctx context.Context) error {
 			must(t, f.db.execInTx(ctx, f.insert("b"), "SAVEPOINT s"))
@@ -64,6 +79,7 @@ func TestScopeTxLeavesTheApplicationsSavepoints(t *testing.T) {
 }
 
 func TestScopeAbortsIfARollbackWouldUndoOtherWork(t *testing.T) {
+	useSafeguards(t)
 	forEachLocalDriver(t, func(t *testing.T, f localFixture) {
 		body := func(ctx context.Context) error {
 			f.db.undone(ctx, func() {
@@ -80,6 +96,7 @@ func TestScopeAbortsIfARollbackWouldUndoOtherWork(t *testing.T) {
 }
 
 func TestScopeAbortsIfTheContextOfATxEnds(t *testing.T) {
+	useSafeguards(t)
 	forEachLocalDriver(t, func(t *testing.T, f localFixture) {
 		aborted(t, f.scope(func(ctx context.Context) error {
 			inner, cancel := context.WithCancel(ctx)
@@ -92,6 +109,7 @@ func TestScopeAbortsIfTheContextOfATxEnds(t *testing.T) {
 }
 
 func TestScopeTxAfterAFailureOnPostgreSQL(t *testing.T) {
+	useSafeguards(t)
 	k, db := newTable(t), connect(t, "pgx/v5")
 	client, _ := clientWithoutServers(t)
 	equal(t, aborted(t, client.Scope(ctx, func(ctx context.Context) error {
@@ -111,6 +129,7 @@ func TestScopeTxAfterAFailureOnPostgreSQL(t *testing.T) {
 
 // Each open savepoint that has written holds a lock, and the server has a limited number of those.
 func TestScopeTxReleasesItsSavepoint(t *testing.T) {
+	useSafeguards(t)
 	k, db := newTable(t), connect(t, "pgx/v5")
 	client, _ := clientWithoutServers(t)
 	must(t, client.Scope(ctx, func(ctx context.Context) error {
@@ -126,6 +145,7 @@ func TestScopeTxReleasesItsSavepoint(t *testing.T) {
 }
 
 func TestScopeTxRollsBackAnOpenCopy(t *testing.T) {
+	useSafeguards(t)
 	k, db := newTable(t), connect(t, "postgres")
 	client, _ := clientWithoutServers(t)
 	must(t, client.Scope(ctx, func(ctx context.Context) error {
@@ -142,6 +162,7 @@ func TestScopeTxRollsBackAnOpenCopy(t *testing.T) {
 }
 
 func TestPromotedTxUndoesOnlyItsOwnStatements(t *testing.T) {
+	useSafeguards(t)
 	forEachOrder(t, func(t *testing.T, p pair) {
 		for _, before := range []string{"", "a"} {
 			must(t, p.client.Scope(ctx, func(ctx context.Context) error {
@@ -176,6 +197,7 @@ func TestPromotedTxUndoesOnlyItsOwnStatements(t *testing.T) {
 }
 
 func TestScopeDecideAtCommitRollsBackWithItsOutermostTx(t *testing.T) {
+	useSafeguards(t)
 	forEachOrder(t, func(t *testing.T, p pair) {
 		aborted(t, p.client.Scope(ctx, func(ctx context.Context) error {
 			p.first.undone(ctx, func() { must(t, p.second.exec(ctx, p.insert("x"))) }, p.insert("x"))

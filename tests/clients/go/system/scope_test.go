@@ -47,6 +47,7 @@ func TestScopeCommitsAndRollsBack(t *testing.T) {
 func TestScopeRefusesPartialWork(t *testing.T) {
 	forEachLocalDriver(t, func(t *testing.T, f localFixture) {
 		for text, body := range map[string]func(context.Context){
+			"was rolled back": func(ctx context.Context) { inTx(ctx, f.db.DB, nil, func(*sql.Tx) error { return errBody }) },
 			"a nested scope":  func(ctx context.Context) { f.client.Scope(ctx, func(context.Context) error { return errBody }) },
 			"sql.Tx was open": func(ctx context.Context) { f.db.BeginTx(ctx, nil) },
 			"still open":      func(ctx context.Context) { inTx(ctx, f.db.DB, nil, func(*sql.Tx) error { return f.db.execInTx(ctx) }) },

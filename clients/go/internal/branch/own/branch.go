@@ -30,6 +30,7 @@ type Settings struct {
 	InJoin       bool
 	PrimaryCheck time.Duration
 	TestMode     bool
+	Safeguards   bool
 	// TxDecides reports whether the Tx that is ending stands for the whole transaction. It may be nil.
 	TxDecides func() bool
 }

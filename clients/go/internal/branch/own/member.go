@@ -4,6 +4,7 @@ import (
 	"context"
 	"database/sql"
 	"errors"
+	"fmt"
 	"strings"
 	"sync/atomic"
 
@@ -63,16 +64,20 @@ func (b *Branch) ReadOnly() bool { return b.member.mode.ReadOnly }
 // HasOpenTx reports whether a sql.Tx has neither committed nor rolled back. The caller need not hold the turn.
 func (b *Branch) HasOpenTx() bool { return b.member.open.Load() }
 
-// Tx is one sql.Tx in a branch. Its rollback undoes only its own statements.
+var errNoSavepoint = fmt.Errorf("%w; with Config.Safeguards, a sql.Tx undoes only its own statements", ErrRolledBack)
+
+// Tx is one sql.Tx in a branch.
 type Tx struct {
 	ctx      context.Context
 	handle   Handle
 	readOnly bool
+	undoable bool                      // Its rollback undoes only its own statements.
 	decides  func() bool               // Settings.TxDecides.
 	start    atomic.Pointer[undoPoint] // Nil before its first statement.
 }
 
 // Begin sends nothing. The first statement begins the branch, with the mode of its first Tx.
+// The Tx is a savepoint if Settings.Safeguards is set.
 func (h Handle) Begin(ctx context.Context, mode sql.TxOptions) (*Tx, error) {
 	tx := &Tx{ctx: ctx, handle: h, readOnly: mode.ReadOnly}
 	tx.handle.tx = tx
@@ -90,7 +95,7 @@ func (h Handle) Begin(ctx context.Context, mode sql.TxOptions) (*Tx, error) {
 				"pass the same options to each BeginTx, and call it before the first statement", resource, mode, m.mode)
 		}
 		m.open.Store(true)
-		tx.decides = b.settings.TxDecides
+		tx.undoable, tx.decides = b.settings.Safeguards, b.settings.TxDecides
 		return nil
 	})
 	if err != nil {
@@ -98,6 +103,9 @@ func (h Handle) Begin(ctx context.Context, mode sql.TxOptions) (*Tx, error) {
 	}
 	return tx, nil
 }
+
+// MakeUndoable makes the Tx a savepoint in any case. It must precede the first statement.
+func (tx *Tx) MakeUndoable() { tx.undoable = true }
 
 // Handle returns the handle for the statements of the Tx.
 func (tx *Tx) Handle() Handle { return tx.handle }
@@ -116,6 +124,8 @@ func (tx *Tx) Rollback() error {
 	cancelled := tx.ctx.Err() != nil
 	if !tx.readOnly && (cancelled || tx.decides != nil && tx.decides()) {
 		tx.handle.Fail(ErrRolledBack)
+	} else if !tx.readOnly && !tx.undoable {
+		tx.handle.Fail(errNoSavepoint)
 	} else if !cancelled && tx.start.Load() != nil {
 		tx.undo()
 	}

@@ -67,7 +67,7 @@ func (b *Branch) beforeStatement(ctx context.Context, tx *Tx) (err error) {
 	m := &b.member
 	first := !m.worked
 	m.worked, b.guard.rolledBack = true, false
-	if tx == nil {
+	if tx == nil || !tx.undoable {
 		m.foreign++
 		return nil
 	}

@@ -130,7 +130,7 @@ func (d *driver) connect(c command) (err error) {
 		}
 		old.pool.Close()
 	}
-	config := assent.Config{Coordinators: c.Coordinators, ResourceAgentLists: c.Agents,
+	config := assent.Config{Coordinators: c.Coordinators, ResourceAgentLists: c.Agents, Safeguards: d.scopes,
 		Timeouts: assent.Timeouts{Attempt: patience, Begin: patience, Commit: patience, Rollback: patience,
 			Work: time.Duration(c.WorkMs) * time.Millisecond, Promote: patience}}
 	if c.PromoteMs != 0 {
