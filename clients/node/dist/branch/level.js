@@ -33,6 +33,8 @@ class Level {
         this.#failure ??= { error };
         if (this.#irreversible)
             this.abort(this.#irreversible);
+        else if (this.state.contextWasRead)
+            this.abort('a possible call to another service, with the headers read earlier');
     }
     noteIrreversible(work) {
         for (const level of this.path)

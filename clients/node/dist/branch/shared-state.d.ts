@@ -20,6 +20,8 @@ export declare class SharedState {
     /** Commit or Rollback was called. */
     ended: boolean;
     isSnapshot: boolean;
+    /** The application has read the context, with which it can call other services at any later time. */
+    contextWasRead: boolean;
     /** The resource whose branch was ended by a local COMMIT or ROLLBACK. */
     escapedIn: string | undefined;
     /** The prepared branches that were gone when this client came to commit them. */

@@ -28,6 +28,8 @@ class SharedState {
     /** Commit or Rollback was called. */
     ended = false;
     isSnapshot = false;
+    /** The application has read the context, with which it can call other services at any later time. */
+    contextWasRead = false;
     /** The resource whose branch was ended by a local COMMIT or ROLLBACK. */
     escapedIn;
     /** The prepared branches that were gone when this client came to commit them. */

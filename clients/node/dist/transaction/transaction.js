@@ -83,6 +83,7 @@ class Transaction {
      * policy it contains a secret: don't log it. */
     get context() {
         this.#state.noteOtherWork();
+        this.#state.contextWasRead = true;
         (0, level_js_1.currentLevel)(this.#state)?.noteIrreversible('a call to another service');
         const remainingMs = this.remainingMs === Infinity ? begin_options_js_1.DEFAULT_TIMEOUT_MS : this.remainingMs;
         return (0, context_js_1.writeContext)({ gtrid: this.gtrid, remainingMs, token: this.#state.token });

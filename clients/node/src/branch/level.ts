@@ -32,6 +32,7 @@ export class Level {
   fail(error: unknown): void {
     this.#failure ??= {error};
     if (this.#irreversible) this.abort(this.#irreversible);
+    else if (this.state.contextWasRead) this.abort('a possible call to another service, with the headers read earlier');
   }
 
   noteIrreversible(work: string): void {

@@ -38,6 +38,8 @@ export class SharedState {
   /** Commit or Rollback was called. */
   ended = false;
   isSnapshot = false;
+  /** The application has read the context, with which it can call other services at any later time. */
+  contextWasRead = false;
   /** The resource whose branch was ended by a local COMMIT or ROLLBACK. */
   escapedIn: string | undefined;
   /** The prepared branches that were gone when this client came to commit them. */

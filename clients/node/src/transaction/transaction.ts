@@ -112,6 +112,7 @@ export class Transaction<Own extends Connections = Connections> {
    * policy it contains a secret: don't log it. */
   get context(): string {
     this.#state.noteOtherWork();
+    this.#state.contextWasRead = true;
     currentLevel(this.#state)?.noteIrreversible('a call to another service');
     const remainingMs = this.remainingMs === Infinity ? DEFAULT_TIMEOUT_MS : this.remainingMs;
     return writeContext({gtrid: this.gtrid, remainingMs, token: this.#state.token});

@@ -101,6 +101,11 @@ test('nested: work that no savepoint covers aborts the transaction with the scop
     await assert.rejects(put(7, () => put(8, (_, tx) => work(tx).then(fail)).catch(ignore)),
       {...ABORTED, message: /cannot be rolled back alone/});
   }
+  await assert.rejects(put(7, async (_, tx) => {
+    await tx.promote();
+    assert.ok(tx.headers);
+    await put(8, fail).catch(ignore);
+  }), {...ABORTED, message: /headers read earlier/});
   await put(1, () => put(2, (_, tx) => tx.execute('bank_my', insert(1))));
   await assertKept('bank_pg', [1, 2]);
   await assertKept('bank_my', [1]);
@@ -153,7 +158,10 @@ test("nested: behind the middleware, scopes commit with the caller's transaction
     await put(id, ignore).catch(() => response.writeHead(500));
     response.end();
   })).listen(0, '127.0.0.1');
-  t.after(() => server.close().closeAllConnections?.());
+  t.after(() => {
+    server.close();
+    server.closeAllConnections?.();
+  });
   await once(server, 'listening');
   const call = async (id, headers) =>
     assert.equal((await fetch(`http://127.0.0.1:${server.address().port}/${id}`, {headers})).status, 200);
