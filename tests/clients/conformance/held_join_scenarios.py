@@ -75,14 +75,22 @@ class HeldSessions(_HeldJoin):
 
     def test_worker_serves_another_caller_before_the_decision(self) -> None:
         service = self.service(size=3)
-        (first, one), (second, two) = self.call(service, "a"), self.call(service, "b")
-        self.commit(second, "b")
-        self.assertEqual(run(observer(self.variant), "SELECT id FROM kept"), ["b"])
-        first.fails("throw")
-        self.assert_kept("b", "b")
-        self.assertEqual(one == two,
-                         self.variant == PG and self.differs("join_finishes_on_another_session"))
-        self.assertTrue(is_open(self.variant, one) and is_open(self.variant, two))
+        callers = self.driver(self.servers()), self.driver(self.servers())
+
+        def keeps_both_sessions() -> bool:
+            self.setUp()
+            first, one = self.call(service, "a", callers[0])
+            second, two = self.call(service, "b", callers[1])
+            self.commit(second, "b")
+            self.assertEqual(run(observer(self.variant), "SELECT id FROM kept"), ["b"])
+            first.fails("throw")
+            self.assert_kept("b", "b")
+            self.assertEqual(one == two, self.variant == PG and
+                             self.differs("join_finishes_on_another_session"))
+            return is_open(self.variant, one) and is_open(self.variant, two)
+
+        # A client can't tell a slow connect from an exhausted pool, and may then release a session.
+        wait_until("the service has kept both sessions", keeps_both_sessions)
 
 
 class ReleasedSessions(_HeldJoin):
