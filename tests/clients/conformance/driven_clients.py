@@ -21,6 +21,7 @@ _NODE_LACKS = {"bank_pg methods": "pg's client has no commit() or rollback()"}
 _GO_LACKS = dict.fromkeys(("bank_pg methods", "bank_my methods"),
                           "sql.Conn has neither, and the handle only prevents the commit")
 _SCOPE_LACKS = {"passed connections": "a scope starts with pools, or with no connection"}
+_EXPLICIT_LACKS = {**_SCOPE_LACKS, "ordinary transactions": "each scope is explicit"}
 _CPP = f"{os.environ['ASSENT_BIN']}/conformance_driver"
 _NODE = [os.getenv("ASSENT_NODE", ""), f"{_DRIVERS}/driver.js"]
 _GO = os.getenv("ASSENT_GO_DRIVER", "")
@@ -47,19 +48,21 @@ CLIENTS = ALL_CLIENTS = [
              missing="ASSENT_JAVA_DRIVER is not set")
       for name, api in (("java", "plain"), ("java_jta", "jta"))),
     Client("django_scope", [sys.executable, f"{_DRIVERS}/django_driver.py"],
-           {**_SCOPE_LACKS, "retries without connections":
+           {**_SCOPE_LACKS, "bypassing writes": "a thread has one connection for each database",
+            "retries without connections":
             "run enlists at least one database, which then takes no statements through its agent"}),
     Client("sqlalchemy_scope", [sys.executable, f"{_DRIVERS}/sqlalchemy_driver.py"], _SCOPE_LACKS),
-    Client("node_scope", [*_NODE, "scope"], {**_NODE_LACKS, **_SCOPE_LACKS},
+    Client("node_scope", [*_NODE, "scope"], {**_NODE_LACKS, **_EXPLICIT_LACKS},
            missing="ASSENT_NODE is not set"),
-    Client("go_scope", [_GO, "scope"], {**_GO_LACKS, **_SCOPE_LACKS},
+    Client("go_scope", [_GO, "scope"], {**_GO_LACKS, **_EXPLICIT_LACKS},
            missing="ASSENT_GO_DRIVER is not set"),
     Client("spring_scope", [os.getenv("ASSENT_SPRING_DRIVER", "")],
            {**_SCOPE_LACKS, "plain transactions": "each transaction of the starter is a scope"},
            missing="ASSENT_SPRING_DRIVER is not set"),
     Client("cpp_scope", [_CPP, "scope"],
-           {**_CPP_LACKS, **_SCOPE_LACKS,
-            **dict.fromkeys(("keys", "retries", "serializable"), "only Run and Begin have it")}),
+           {**_CPP_LACKS, **_EXPLICIT_LACKS,
+            **dict.fromkeys(("keys", "retries", "serializable"), "only Run and Begin have it"),
+            "bypassing writes": "the application passes each connection"}),
 ]
 if _CHOSEN := os.getenv("ASSENT_CONFORMANCE_CLIENTS"):
     _BY_NAME = {client.name: client for client in CLIENTS}

@@ -75,8 +75,7 @@ class LocalWork(_LocalFirst):
         self.begin_with("c")
         self.app.fails("query", resource=self.variant, sql=insert("c"))
         survives = self.variant == MY and self.differs("mariadb_error_is_survived")
-        self.assert_behavior(kind(self.app.end()), "ok" if survives else "aborted",
-                             failed_local_commit_returns="ok")
+        self.assertEqual(kind(self.app.end()), "ok" if survives else "aborted")
         self.assert_rows("bc" if survives else "b", "")
 
     def test_unused_pool_does_not_promote(self) -> None:

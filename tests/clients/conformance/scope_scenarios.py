@@ -15,6 +15,7 @@ class _Scope(Scenario):
     def setUp(self) -> None:
         super().setUp()
         self.resource, state = self.variant.split(".")
+        self.other = MY if self.resource == PG else PG
         self.promoted = state == "promoted"
         self.app = self.driver()
 
@@ -31,7 +32,7 @@ class _Scope(Scenario):
         """Writes the row a."""
         self.assertEqual((self.enter(), self.put("a")), ("ok", "ok"))
         if self.promoted:
-            self.app.call("query", resource=MY if self.resource == PG else PG, sql=insert("a"))
+            self.app.call("query", resource=self.other, sql=insert("a"))
 
     def leave(self, op: str = "return") -> str:
         return self.attempt(op, value="")
@@ -57,18 +58,104 @@ class NestedScopes(_Scope):
         return inner, self.leave(outer_end) == "ok", self.rows()
 
     def test_inner_scope_commits_with_the_outer_one(self) -> None:
-        self.assert_behavior(self.nest("return", "return"), ("wrote", True, "abc"),
-                             nested_scope_is_refused=("refused", True, "ac"))
+        self.assertEqual(self.nest("return", "return"), ("wrote", True, "abc"))
 
     def test_inner_scope_rolls_back_with_the_outer_one(self) -> None:
-        self.assert_behavior(self.nest("return", "throw"), ("wrote", False, ""),
-                             nested_scope_is_refused=("refused", False, ""),
-                             nested_scope_commits_separately=("wrote", False, "b"))
+        self.assertEqual(self.nest("return", "throw"), ("wrote", False, ""))
 
     def test_failed_inner_scope_is_undone_alone(self) -> None:
         self.assert_behavior(self.nest("throw", "return"), ("wrote", True, "ac"),
-                             nested_scope_is_refused=("refused", True, "ac"),
                              nested_scope_participates=("wrote", False, ""))
+
+    def test_failed_inner_scope_is_undone_in_both_databases(self) -> None:
+        """In the variant local, the inner scope promotes the transaction."""
+        self.begin()
+        self.assertEqual(self.enter(), "ok")
+        self.write(self.app, "b", BOTH)
+        self.leave("throw")
+        self.attempt("query", resource=self.other, sql=insert("c"))
+        observed = self.leave() == "ok", self.kept()[::1 if self.resource == PG else -1]
+        self.assert_behavior(observed, (True, ("a", "ac" if self.promoted else "c")),
+                             nested_scope_participates=(False, ("", "")))
+
+
+class InexactRollback(_Scope):
+    variants = (f"{PG}.local", f"{MY}.promoted")
+
+    def test_write_of_another_task_is_not_undone_silently(self) -> None:
+        self.begin()
+        self.app.call("spawn", resource=self.resource)
+        self.assertEqual((self.enter(), self.put("b")), ("ok", "ok"))
+        wrote = self.attempt("in_task", sql=insert("c")) == "ok"
+        self.leave("throw")
+        observed = self.leave() == "ok", self.rows()
+        if self.differs("thread_commits_separately"):
+            self.assertEqual(observed, (False, "c"))
+        else:
+            self.assertIn(observed, [(False, ""), (True, "ac" if wrote else "a")])
+
+    def test_failed_inner_scope_that_called_a_service_aborts(self) -> None:
+        service = self.driver()
+        self.begin()
+        self.assertEqual(self.enter(), "ok")
+        service.call("join", context=self.app.call("context"), own=BOTH)
+        self.write(service, "b", BOTH)
+        service.finish()
+        self.leave("throw")
+        self.assertNotEqual(self.leave(), "ok")
+        self.assert_kept("", "")
+
+
+class SecondPool(_Scope):
+    variants = [f"{resource}.local" for resource in BOTH]
+
+    def test_write_on_a_second_pool_is_refused(self) -> None:
+        self.begin()
+        self.assertNotEqual(self.put("b", "second_pool"), "ok")
+        self.app.fails("throw")
+        self.assertEqual(self.rows(), "")
+
+
+class OrdinaryTransactions(Scenario):
+    for_plain_apis, for_scopes = False, True
+
+    def setUp(self) -> None:
+        super().setUp()
+        self.needs("ordinary transactions")
+        self.app = self.driver()
+
+    def begin(self, resource: str, declared: bool = False) -> None:
+        self.app.call("transaction", own=BOTH, local_first=True, ordinary=True, declared=declared)
+        self.app.call("query", resource=resource, sql=insert("a"))
+
+    def test_one_on_mariadb_sends_no_xa_statement(self) -> None:
+        def xa_starts() -> Any:
+            return self.app.call("query", resource=MY, sql=(
+                "SELECT variable_value FROM information_schema.global_status"
+                " WHERE variable_name = 'COM_XA_START'"))
+        before = xa_starts()
+        self.begin(MY)
+        self.app.finish()
+        self.assertEqual((xa_starts(), self.kept()), (before, ("", "a")))
+
+    def test_one_that_began_on_mariadb_is_not_promoted(self) -> None:
+        self.begin(MY)
+        self.assertIn("distributed",
+                      self.app.attempt("query", resource=PG, sql=insert("a")).get("message", ""))
+        self.assertNotEqual(kind(self.app.end()), "ok")
+        self.assert_kept("", "")
+
+    def test_one_that_began_on_postgresql_is_promoted(self) -> None:
+        self.begin(PG)
+        self.app.call("query", resource=MY, sql=insert("a"))
+        self.app.finish()
+        self.assert_kept("a", "a")
+
+    def test_declared_one_is_promoted(self) -> None:
+        self.begin(MY, declared=True)
+        self.app.call("query", resource=PG, sql=insert("a"))
+        self.app.finish()
+        self.assert_kept("a", "a")
 
 
 class ScopeInPlainTransaction(_Scope):
@@ -81,7 +168,7 @@ class ScopeInPlainTransaction(_Scope):
             self.put("a")
             self.leave()
         self.leave("throw")
-        self.assert_behavior(self.rows(), "", scope_escapes_plain_transaction="a")
+        self.assertEqual(self.rows(), "")
 
 
 class CaughtErrors(_Scope):
@@ -95,7 +182,7 @@ class CaughtErrors(_Scope):
         elif self.promoted:
             self.assert_behavior(observed, specified, native_error_after_caught_error=("other", ""))
         else:
-            self.assert_behavior(observed, specified, failed_local_commit_returns=("ok", ""))
+            self.assertEqual(observed, specified)
 
     def test_error_in_a_nested_transaction_is_undone(self) -> None:
         self.begin()
@@ -118,28 +205,27 @@ class LocalTransactionControl(_Scope):
         self.begin()
         self.attempt("query", resource=PG, sql="ROLLBACK")
         self.put("b")
-        self.assert_behavior((self.leave() == "ok", self.rows()), (False, ""),
-                             transaction_control_is_unguarded=(True, "b"))
+        self.assertEqual((self.leave() == "ok", self.rows()), (False, ""))
 
     def test_commit_as_text_keeps_nothing(self) -> None:
         self.begin()
         self.attempt("query", resource=PG, sql="COMMIT")
         self.app.fails("throw")
-        self.assert_behavior(self.rows(), "", transaction_control_is_unguarded="a")
+        self.assertEqual(self.rows(), "")
 
 
 class OtherWriters(_Scope):
     def test_write_of_a_task_commits_with_the_scope(self) -> None:
         self.begin()
         self.app.call("spawn", resource=self.resource)
-        self.app.call("in_task", sql=insert("b"))
+        wrote = self.attempt("in_task", sql=insert("b")) == "ok"
         self.app.finish()
-        self.assertEqual(self.rows(), "ab")
+        self.assert_behavior((wrote, self.rows()), (True, "ab"), thread_is_refused=(False, "a"))
 
     def test_write_of_a_task_rolls_back_with_the_scope(self) -> None:
         self.begin()
         self.app.call("spawn", resource=self.resource)
-        self.app.call("in_task", sql=insert("b"))
+        self.attempt("in_task", sql=insert("b"))
         self.app.fails("throw")
         self.assert_behavior(self.rows(), "", thread_commits_separately="b")
 
@@ -147,7 +233,19 @@ class OtherWriters(_Scope):
         self.begin()
         self.put("b", "bypass")
         self.app.fails("throw")
-        self.assert_behavior(self.rows(), "", bypass_commits_separately="b")
+        self.assertEqual(self.rows(), "")
+
+    def test_read_may_bypass_the_scope(self) -> None:
+        self.begin()
+        self.app.call("bypass", resource=self.resource, sql="SELECT 1")
+        self.app.finish()
+        self.assertEqual(self.rows(), "a")
+
+    def test_write_that_is_marked_as_outside_commits_separately(self) -> None:
+        self.begin()
+        self.app.call("outside", resource=self.resource, sql=insert("b"))
+        self.app.fails("throw")
+        self.assertEqual(self.rows(), "b")
 
 
 class Hooks(_Scope):
@@ -175,28 +273,20 @@ class Hooks(_Scope):
 
     def test_hook_of_an_inner_scope_waits_for_the_outer_one(self) -> None:
         self.begin()
-        observed: Any = "refused"
-        if self.enter() == "ok":
-            hook = self.add_callback(self.app)
-            self.app.finish()
-            early = hook.exists()
-            self.app.finish()
-            observed = early, hook.exists()
-        else:
-            self.leave()
-        self.assert_behavior(observed, (False, True), nested_scope_is_refused="refused",
-                             nested_scope_commits_separately=(True, True))
+        self.assertEqual(self.enter(), "ok")
+        hook = self.add_callback(self.app)
+        self.app.finish()
+        self.assertFalse(hook.exists())
+        self.app.finish()
+        self.assertTrue(hook.exists())
 
     def test_hook_of_a_failed_inner_scope_does_not_run(self) -> None:
         self.begin()
-        if self.enter() == "ok":
-            hook = self.add_callback(self.app)
-            self.app.fails("throw")
-            self.leave()
-            self.assertFalse(hook.exists())
-        else:
-            self.leave()
-            self.assertTrue(self.differs("nested_scope_is_refused"))
+        self.assertEqual(self.enter(), "ok")
+        hook = self.add_callback(self.app)
+        self.app.fails("throw")
+        self.leave()
+        self.assertFalse(hook.exists())
 
 
 class HooksOfJoins(Scenario):
