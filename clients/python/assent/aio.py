@@ -150,9 +150,10 @@ class AsyncClient:
                  agents: Optional[Addresses] = None, tls: Optional[Tls] = None,
                  agent_tls: Optional[Tls] = None, patience: Patience = Patience(),
                  one_phase: Optional[bool] = None, local_first: bool = False,
-                 test_mode: bool = False, max_held_sessions: int = 64) -> None:
+                 test_mode: bool = False, max_held_sessions: int = 64,
+                 safeguards: bool = False) -> None:
         self._shared = Shared(AsyncIo(), coordinators, agents, tls, agent_tls, patience, one_phase,
-                              local_first, test_mode, max_held_sessions)
+                              local_first, test_mode, max_held_sessions, safeguards)
 
     async def __aenter__(self) -> "AsyncClient":
         return self

@@ -194,15 +194,18 @@ class Client:
     test_mode: for unit tests. No server is contacted, and the connections of a transaction commit
         one after another, which is not atomic.
     max_held_sessions: the number of branches that finished joins may keep, to commit them without
-        an agent. 0 turns that off."""
+        an agent. 0 turns that off.
+    safeguards: refuses code that would commit separately from its transaction, instead of logging
+        a warning. ASSENT_SAFEGUARDS=1 also sets it."""
 
     def __init__(self, coordinators: Optional[Union[str, Sequence[str]]] = None, *,
                  agents: Optional[Addresses] = None, tls: Optional[Tls] = None,
                  agent_tls: Optional[Tls] = None, patience: Patience = Patience(),
                  one_phase: Optional[bool] = None, local_first: bool = False,
-                 test_mode: bool = False, max_held_sessions: int = 64) -> None:
+                 test_mode: bool = False, max_held_sessions: int = 64,
+                 safeguards: bool = False) -> None:
         self._shared = Shared(BlockingIo(), coordinators, agents, tls, agent_tls, patience,
-                              one_phase, local_first, test_mode, max_held_sessions)
+                              one_phase, local_first, test_mode, max_held_sessions, safeguards)
 
     def __enter__(self) -> "Client":
         return self

@@ -16,6 +16,7 @@ from .._transport.io import Io
 from .._transport.kinds import Kinds
 from .._values import replies
 from .._values.log import log
+from .._values.safeguards import Safeguards
 from ..errors import AccessDenied, Error, InvalidArgument
 from ..outcome import Outcome, Result
 from ..v1 import transaction_service_pb2 as api
@@ -60,13 +61,16 @@ class Shared:
     def __init__(self, io: Io, coordinators: Optional[Union[str, Sequence[str]]],
                  agents: Optional[Addresses], tls: Optional[Tls],
                  agent_tls: Optional[Tls], patience: Patience, one_phase: Optional[bool],
-                 local_first: bool, test_mode: bool, max_held_sessions: int) -> None:
+                 local_first: bool, test_mode: bool, max_held_sessions: int,
+                 safeguards: bool) -> None:
         patience.check()
-        for name, value in (("local_first", local_first), ("test_mode", test_mode)):
+        for name, value in (("local_first", local_first), ("test_mode", test_mode),
+                            ("safeguards", safeguards)):
             if not isinstance(value, bool):
                 raise InvalidArgument(f"{name} is {value!r}: pass True or False")
         self.local_first = local_first
         self.test_mode = test_mode
+        self.safeguards = Safeguards(safeguards)
         self.holding = Holding(io, max_held_sessions)
         self.promotions = Promotions()
         self.one_phase = one_phase
