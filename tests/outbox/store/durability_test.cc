@@ -53,7 +53,12 @@ TEST_F(OutboxDurability, AMessageThatWasReadSurvivesACrash) { EXPECT_EQ(ReadAndC
 
 TEST_F(OutboxDurability, DetectsTheSeededReadWithoutAFlush) {
   const ScopedMutant mutant(Mutant::kRelayReadsUnflushed);
-  EXPECT_LT(ReadAndCrash(), 2u);
+  // InnoDB's background threads also write the log, so a single crash may lose nothing.
+  for (int crash = 0; crash < 10; ++crash) {
+    if (ReadAndCrash() < 2) return;
+    server_ = Must(variant_->Create());
+  }
+  FAIL() << "no crash has lost a message";
 }
 
 }  // namespace
