@@ -3,7 +3,7 @@
 set(client_sources
   app_session.cc ask.cc batch.cc client.cc context.cc environment.cc join.cc lock.cc outcome.cc run.cc scope.cc session_guard.cc transaction.cc value.cc
   internal/branch/app_branch_impl.cc internal/branch/legacy_steps.cc internal/branch/local_commit.cc internal/branch/local_steps.cc
-  internal/branch/session_watch.cc internal/drivers/sessions.cc internal/transaction/begin_request.cc internal/transaction/body.cc
+  internal/branch/savepoints.cc internal/branch/session_watch.cc internal/drivers/sessions.cc internal/transaction/begin_request.cc internal/transaction/body.cc
   internal/transaction/branch_impl.cc internal/transaction/enlist.cc internal/transaction/held_lock.cc
   internal/transaction/held_join.cc internal/transaction/join_calls.cc internal/transaction/local_phase.cc
   internal/transaction/transaction_impl.cc internal/transaction/transaction_join.cc
@@ -12,7 +12,7 @@ set(client_sources
   internal/transport/begun_ahead.cc internal/transport/call_stream.cc internal/transport/coordinators.cc
   internal/transport/finished_reports.cc internal/transport/goodbye.cc internal/transport/results.cc internal/transport/rpc.cc
   internal/transport/work_failure.cc internal/values/convert.cc internal/values/error_messages.cc internal/values/fork.cc
-  internal/values/background_jobs.cc internal/values/session_threads.cc internal/values/text_check.cc)
+  internal/values/background_jobs.cc internal/values/safeguards.cc internal/values/session_threads.cc internal/values/text_check.cc)
 add_subdirectory(library)
 if(ASSENT_CLIENT_ONLY)
   return()

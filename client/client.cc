@@ -8,6 +8,7 @@
 #include "client/internal/transaction/transaction_impl.h"
 #include "client/internal/transport/coordinators.h"
 #include "client/internal/values/convert.h"
+#include "client/internal/values/safeguards.h"
 #include "client/internal/values/text_check.h"
 
 namespace assent::client {
@@ -53,6 +54,9 @@ Result<Client> Client::Connect(ClientOptions options) {
 Result<Client> internal::Connector::ConnectClient(ClientOptions options,
                                                   std::shared_ptr<ClientClock> clock) {
   if (Forked()) return ForkError();
+  const Result<bool> safeguards = SafeguardsFromEnvironment();
+  if (!safeguards.ok()) return safeguards.status();
+  options.safeguards = options.safeguards || *safeguards;
   auto coordinators = Coordinators::Make(std::move(options), std::move(clock));
   if (!coordinators.ok()) return coordinators.status();
   return Client(*std::move(coordinators));

@@ -44,6 +44,9 @@ struct ClientOptions {
   // these limits an agent finishes the branch. 0 sessions: it always does.
   size_t held_sessions_max = 64;
   std::chrono::milliseconds hold_timeout{2'000};
+  // Refuses code that could give a wrong result, instead of logging a warning. Connect also sets it
+  // if ASSENT_SAFEGUARDS is 1.
+  bool safeguards = false;
 
   // Reads ASSENT_COORDINATORS, ASSENT_AGENTS and ASSENT_TLS_*. INVALID_ARGUMENT names the variable.
   static Result<ClientOptions> FromEnvironment();

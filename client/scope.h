@@ -11,6 +11,7 @@
 #pragma once
 
 #include <chrono>
+#include <cstddef>
 #include <memory>
 #include <optional>
 #include <string>
@@ -23,6 +24,7 @@
 namespace assent::client {
 
 class Client;
+class NestedScope;
 class Transaction;
 
 struct ScopeOptions {
@@ -46,12 +48,16 @@ class Scope {
   ~Scope();
 
   // Begins a transaction on the session. The first session stays local, and a second one promotes
-  // the scope. A session that is already in the scope is left unchanged.
+  // the scope. A session that is already in the scope is left unchanged. With
+  // ClientOptions::safeguards, a second session for one resource is refused.
   //
   // `dialect` is required unless the session is a PqxxSession or a MysqlSession. On PostgreSQL the
   // session must return results, and accept several statements in one text.
   WorkStatus Use(const std::string& resource, const AppSession& session,
                  std::optional<Dialect> dialect = {});
+
+  // Sets a savepoint on each session, including those that Use adds before the result has ended.
+  WorkResult<NestedScope> Nest();
 
   // Promotes the scope if it is local. Use the result for its context and gtrid, named locks and
   // agent-held branches, but end the scope instead of it. It lives as long as the scope.
@@ -66,10 +72,36 @@ class Scope {
 
  private:
   friend class Client;
+  friend class NestedScope;
   struct State;
   Scope(const Client& client, ScopeOptions options);
 
-  std::unique_ptr<State> state_;
+  std::shared_ptr<State> state_;
+};
+
+// A part of a scope that can be undone by itself. End nested scopes in reverse order, and before
+// their scope. After any error, the whole scope can only roll back.
+class NestedScope {
+ public:
+  NestedScope(NestedScope&& other) noexcept = default;
+  NestedScope& operator=(NestedScope&&) = delete;
+  // Rolls back unless it has ended.
+  ~NestedScope();
+
+  // Leaves its work to the enclosing scope, which can still roll it back.
+  WorkStatus Commit() { return End(/*undo=*/false); }
+  // Fails once Scope::Promote has been called: a savepoint can't undo the work of a called service
+  // or an agent.
+  WorkStatus Rollback() { return End(/*undo=*/true); }
+
+ private:
+  friend class Scope;
+  NestedScope(const std::shared_ptr<Scope::State>& scope, size_t level)
+      : scope_(scope), level_(level) {}
+  WorkStatus End(bool undo);
+
+  std::weak_ptr<Scope::State> scope_;  // Empty once it has ended.
+  size_t level_;
 };
 
 }  // namespace assent::client

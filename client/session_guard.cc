@@ -28,4 +28,13 @@ WorkError MisuseError(const std::string& message) {
   return {.status = Aborted(message), .cause = BranchCause::kMisuse, .doomed = true};
 }
 
+std::optional<WorkError> SessionGuard::RunSavepointStatement(const std::string& sql) {
+  try {
+    Execute(sql);
+    return std::nullopt;
+  } catch (const std::exception& error) {
+    return Classify(error).value_or(MisuseError(error.what()));
+  }
+}
+
 }  // namespace assent::client

@@ -29,6 +29,9 @@ class SessionGuard {
   virtual const void* connection() const = 0;
   // Runs a statement of libassent. Returns the first field of the result, or throws.
   virtual std::string Execute(const std::string& sql) = 0;
+  // Runs SAVEPOINT, ROLLBACK TO or RELEASE for a nested scope. After an error, returns the first
+  // reason that the work can't be committed.
+  virtual std::optional<WorkError> RunSavepointStatement(const std::string& sql);
   // Translates an exception of this driver. Returns nothing for other exceptions.
   virtual std::optional<WorkError> Classify(const std::exception& error) const = 0;
 

@@ -27,7 +27,7 @@ int Transfer(char** argv) {
   const client::PqxxSession orders(postgres);
   const client::MysqlSession stock(*mysql);
 
-  auto coordinator = client::Client::Connect({.endpoints = {argv[1]}});
+  auto coordinator = client::Client::Connect({.endpoints = {argv[1]}, .safeguards = true});
   if (!coordinator.ok()) return std::cerr << coordinator.status().ToString() << "\n", 2;
 
   // An exception or an error rolls both databases back. After a deadlock, Run calls it again.

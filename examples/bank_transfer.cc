@@ -53,7 +53,7 @@ int Report(const client::CommitResult& result) {
 }
 
 int Transfer(char** argv, int64_t from, int64_t to, int64_t amount) {
-  auto coordinator = client::Client::Connect({.endpoints = {argv[1]}});
+  auto coordinator = client::Client::Connect({.endpoints = {argv[1]}, .safeguards = true});
   if (!coordinator.ok()) return std::cerr << coordinator.status().ToString() << "\n", 2;
   auto pg_agent = client::Agent::Connect({.endpoint = argv[2]});
   if (!pg_agent.ok()) return std::cerr << pg_agent.status().ToString() << "\n", 2;

@@ -134,6 +134,19 @@ class MysqlGuard final : public SessionGuard {
     return rows != nullptr && rows->next() ? rows->getString(1).asStdString() : "";
   }
 
+  std::optional<WorkError> RunSavepointStatement(const std::string& text) override {
+    const std::lock_guard lock(mutex_);
+    try {
+      const bool had_work = nested_work_;
+      Run(text);
+      nested_work_ = had_work;
+      return std::nullopt;
+    } catch (const std::exception& error) {
+      // A deadlock removes the savepoints, and is the cause to report.
+      return failure_.value_or(MisuseError(error.what()));
+    }
+  }
+
   std::optional<WorkError> Begun() override {
     const std::lock_guard lock(mutex_);
     attached_ = true;

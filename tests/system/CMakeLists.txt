@@ -23,7 +23,7 @@ if(ASSENT_GRPC)
   assent_test(NAME short_paths_test LABEL db system_quick
     SOURCES transactions/batch_test.cc transactions/isolation_test.cc
             transactions/one_phase_test.cc transactions/scope_test.cc
-            transactions/local_first_test.cc
+            transactions/local_first_test.cc transactions/nested_scope_test.cc
     LIBS assent_system_fixture assent::test_support assent::test_scrape assent::client assent::pqxx
          assent::mysqlcppconn assent::proto assent::rpc
     PROGRAMS ${programs})

@@ -29,6 +29,7 @@
 #include "client/internal/transport/rpc.h"
 #include "client/internal/values/background_jobs.h"
 #include "client/internal/values/fork.h"
+#include "client/internal/values/safeguards.h"
 #include "client/internal/values/session_threads.h"
 #include "client/options.h"
 
@@ -174,6 +175,7 @@ class Coordinators {
   void NoteBegun();
   OpenTransactions& open() { return open_; }
   PromotionGate& promotions() { return promotions_; }
+  Safeguards& safeguards() { return safeguards_; }
   SessionThreads& session_threads() { return session_threads_; }
   bool HasOpenTransactions() const { return open_.Any(clock_->Now()); }
   // For a named lock, among those of this client.
@@ -252,6 +254,7 @@ class Coordinators {
   const uint64_t client_ = SystemRandom64() >> 11 | 1;  // Few enough digits for JSON.
   OpenTransactions open_;
   PromotionGate promotions_;
+  Safeguards safeguards_{options_.safeguards};
   SessionThreads session_threads_;
   BackgroundJobs held_joins_{session_threads_, options_.held_sessions_max};
   std::atomic<MonotonicTime> lacks_add_branch_until_ = MonotonicTime::min();

@@ -145,14 +145,20 @@ TEST_F(DriversTest, ManualSamples) {
     return Ok();
   }();
   EXPECT_TRUE(scoped.ok()) << scoped.ToString();
+  const Status recovered = [&]() -> Status {
 #include "client_sample_3.inc"
+    EXPECT_THAT(opened, IsCommitted());
+    return Ok();
+  }();
+  EXPECT_TRUE(recovered.ok()) << recovered.ToString();
+#include "client_sample_4.inc"
   EXPECT_THAT(charged, IsCommitted());
   Transaction caller = client.Begin().value();
   const std::string header = caller.context().ToString(), request_id = "request-1";
-#include "client_sample_4.inc"
+#include "client_sample_5.inc"
   EXPECT_EQ(joined.result, "refunded");
   EXPECT_THAT(caller.Commit(), IsCommitted());
-#include "client_sample_5.inc"
+#include "client_sample_6.inc"
   EXPECT_EQ(total.value().Scalar()->AsInt64().value(), 398);
 }
 

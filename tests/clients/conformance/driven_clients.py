@@ -62,7 +62,8 @@ CLIENTS = ALL_CLIENTS = [
     Client("cpp_scope", [_CPP, "scope"],
            {**_CPP_LACKS, **_EXPLICIT_LACKS,
             **dict.fromkeys(("keys", "retries", "serializable"), "only Run and Begin have it"),
-            "bypassing writes": "the application passes each connection"}),
+            "bypassing writes": "the application passes each connection",
+            "concurrent tasks": "one thread at a time uses a scope"}),
 ]
 if _CHOSEN := os.getenv("ASSENT_CONFORMANCE_CLIENTS"):
     _BY_NAME = {client.name: client for client in CLIENTS}

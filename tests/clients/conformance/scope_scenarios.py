@@ -83,6 +83,7 @@ class InexactRollback(_Scope):
     variants = (f"{PG}.local", f"{MY}.promoted")
 
     def test_write_of_another_task_is_not_undone_silently(self) -> None:
+        self.needs("concurrent tasks")
         self.begin()
         self.app.call("spawn", resource=self.resource)
         self.assertEqual((self.enter(), self.put("b")), ("ok", "ok"))
@@ -98,7 +99,8 @@ class InexactRollback(_Scope):
         service = self.driver()
         self.begin()
         self.assertEqual(self.enter(), "ok")
-        service.call("join", context=self.app.call("context"), own=BOTH)
+        self.app.promote()
+        service.join(self.app, BOTH)
         self.write(service, "b", BOTH)
         service.finish()
         self.leave("throw")

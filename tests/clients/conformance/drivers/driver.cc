@@ -18,6 +18,7 @@
 #include <memory>
 #include <mutex>
 #include <nlohmann/json.hpp>
+#include <optional>
 #include <set>
 #include <stdexcept>
 #include <string>
@@ -217,8 +218,12 @@ class Pool {
     return &lent_.front();
   }
 
+  // Connections that no join gets.
+  Connections& Spare() { return spare_ ? *spare_ : spare_.emplace(command_); }
+
  private:
   const Json command_;
+  std::optional<Connections> spare_;
   std::mutex mutex_;
   std::condition_variable returned_;
   std::list<Connections> idle_;
@@ -226,12 +231,13 @@ class Pool {
   std::atomic<bool> waiting_ = false;
 };
 
-ClientOptions OptionsOf(const Json& command) {
+ClientOptions OptionsOf(const Json& command, bool uses_scopes) {
   ClientOptions options{.endpoints = command.at("coordinators")};
   if (options.endpoints.empty()) options = Unwrap(ClientOptions::FromEnvironment());
   if (const auto tls = command.find("tls"); tls != command.end()) {
     options.tls = {tls->at("ca_file"), tls->at("cert_file"), tls->at("key_file"), ""};
   }
+  options.safeguards = uses_scopes && command.value("safeguards", true);
   options.try_timeout = options.begin_retry_for = options.destructor_timeout = kPatience;
   options.promotion_timeout = std::chrono::milliseconds(command.value("promote_ms", 60'000));
   if (const auto lend = command.find("lend"); lend != command.end()) {
@@ -247,7 +253,7 @@ class Driver {
   Driver(const Json& command, bool uses_scopes)
       : uses_scopes_(uses_scopes),
         patience_(command.at("work_ms").get<int>()),
-        options_(OptionsOf(command)),
+        options_(OptionsOf(command, uses_scopes)),
         pool_(command),
         client_(Unwrap(Client::Connect(options_))),
         connections_(command) {
@@ -304,10 +310,18 @@ class Driver {
     return {};
   }
 
+  Json InNestedScope() {
+    NestedScope nested = Unwrap(scope_->Nest());
+    ServeUnnamedBody();
+    Unwrap(nested.Commit());
+    return ValueReply();
+  }
+
   Json InScope(const Json& command) {
+    if (scope_ != nullptr) return InNestedScope();
     Scope scope =
         client_.BeginScope({.timeout = std::chrono::milliseconds(command.value("timeout_ms", 0))});
-    Scope* const outer = std::exchange(scope_, &scope);
+    scope_ = &scope;
     branches_.clear();
     std::exception_ptr error;
     try {
@@ -315,7 +329,7 @@ class Driver {
     } catch (const std::exception&) {
       error = std::current_exception();
     }
-    scope_ = outer;
+    scope_ = nullptr;
     transaction_ = nullptr;
     if (error) std::rethrow_exception(error);  // The destructor of the scope rolls back.
     return ToReply(scope.Commit());
@@ -431,6 +445,11 @@ class Driver {
       return connections_.RunWith(resource, text, command.at("parameters").at(0));
     if (op == "query") return Current().Run(resource, text, InBody());
     if (op == "bypass") return connections_.Run(resource, text, false);
+    if (op == "outside") return pool_.Spare().Run(resource, text, false);
+    if (op == "second_pool") {
+      Unwrap(scope_->Use(resource, pool_.Spare().Session(resource)));
+      return pool_.Spare().Run(resource, text, true);
+    }
     if (op == "result_sets") return ResultSets(BranchOf(resource), text, command.at("way"));
     Json value;
     if (op == "execute") {
@@ -505,7 +524,7 @@ class Driver {
   std::map<std::string, Agent> agents_;
   const Agent learned_ = Unwrap(client_.Agents({.retry_for = patience_}));
   Transaction* transaction_ = nullptr;
-  Scope* scope_ = nullptr;  // The innermost one.
+  Scope* scope_ = nullptr;
   std::map<std::string, Branch> branches_;
   std::set<std::string> unused_;  // Own connections that are enlisted at their first query.
   std::function<void(const std::string&)> task_;
