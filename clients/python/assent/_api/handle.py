@@ -105,6 +105,7 @@ class Handle:
         """The headers that let another service join this transaction (Client.join). With an
         access policy they contain a secret: don't log them."""
         self._core.exported = True
+        self._core.exports += 1
         if self._core.local:
             self._core.check_open()
         return {context.HEADER: context.write(self.gtrid, self.remaining, self._core.token)}

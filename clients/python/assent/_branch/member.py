@@ -7,7 +7,7 @@ from google.protobuf.message import Message
 
 from .._drivers.base import Status
 from .._drivers.database_errors import Diagnosis, branch_failure, from_driver
-from .._drivers.local import Ends, LocalTransaction, local_transaction
+from .._drivers.local import Ends, LocalTransaction, Unpreparable, local_transaction
 from .._generated.database_errors import Condition, Phase
 from .._transport.backoff import left
 from .._transport.io import Io
@@ -32,6 +32,7 @@ class Member(OwnBranch):
         a framework owns the connection."""
         super().__init__(io, guard, finisher, client)
         self.restarted = False  # SQL text has ended the local transaction.
+        self.opened = False  # A framework has seen the local transaction in progress.
         self._ends = ends
         self._promotion: Any = None  # The RegisteredBranch or EnlistReply, until it is applied.
 
@@ -52,6 +53,10 @@ class Member(OwnBranch):
     async def adopt(self, local_name: str) -> None:
         self._transaction = local_transaction(self._io, self.driver, self.resource, None,
                                               local_name)
+        self._mark_local()
+
+    def adopt_without_xa(self, ends: Ends) -> None:
+        self._transaction = Unpreparable(self._io, self.driver, ends)
         self._mark_local()
 
     async def _take_connection(self) -> Optional[int]:
@@ -115,7 +120,7 @@ class Member(OwnBranch):
             raise branch_failure(self.resource, "a statement has failed, and was not rolled back "
                                  "to a savepoint", BranchCause.TRANSACTION_FAILED)
         # A driver that begins implicitly may not have sent anything yet.
-        if status is Status.IDLE and not self._transaction.implicit or (
+        if status is Status.IDLE and (self.opened or not self._transaction.implicit) or (
                 promoting and self.restarted):
             self.escaped = True
             raise branch_failure(self.resource, "its transaction was ended on its connection",
@@ -248,7 +253,8 @@ class Member(OwnBranch):
     async def abandon(self) -> None:
         async with self._starting:
             if self.local and self.state is State.WORKING and await self._stop_statements():
-                self.escaped |= self.guard.intercepts and self.driver.status() is Status.IDLE
+                began = self.guard.intercepts or self.opened
+                self.escaped |= began and self.driver.status() is Status.IDLE
                 await self._roll_back_alone()
         await super().abandon()
 

@@ -74,7 +74,7 @@ def unknown_outcome(failure: Optional[BaseException]) -> OutcomeUnknown:
 
 
 class Ends(NamedTuple):
-    """A framework's own calls that end a PostgreSQL transaction which it has begun."""
+    """A framework's own calls that end a transaction which it has begun."""
 
     commit: Callable[[], Any]
     rollback: Callable[[], Any]
@@ -134,6 +134,24 @@ class _Xa(LocalTransaction):
         with suppress(Exception):  # It fails in a deadlock victim.
             await self._driver.run(self._io, f"XA END {self._xid}")
         await self._driver.run(self._io, f"XA ROLLBACK {self._xid}")
+
+
+class Unpreparable(LocalTransaction):
+    """A framework has begun it on MariaDB or MySQL, without XA START."""
+
+    def __init__(self, io: Io, driver: Driver, ends: Ends) -> None:
+        super().__init__(io, driver)
+        self._ends = ends
+
+    async def begin(self) -> None:
+        pass
+
+    async def commit(self) -> bool:
+        await self._io.outside(self._ends.commit)
+        return True
+
+    async def rollback(self) -> None:
+        await self._io.outside(self._ends.rollback)
 
 
 class _Plain(LocalTransaction):

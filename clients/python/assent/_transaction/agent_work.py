@@ -30,6 +30,7 @@ class AgentWork:
     def __init__(self, unit: _Unit) -> None:
         self.registered: Dict[str, api.RegisteredBranch] = {}  # By Begin.
         self.default_options = SessionOptions()
+        self.calls = 0  # Of run() and stream().
         # A reference cycle would keep the unit's connections open until garbage collection.
         self._unit: _Unit = weakref.proxy(unit)
         self._branches: Dict[str, AgentBranch] = {}
@@ -44,6 +45,7 @@ class AgentWork:
 
     async def run(self, resource: str, statements: Sequence[Statement],
                   last: bool = False) -> List[Rows]:
+        self.calls += 1
         await self._unit.ensure_gtrid()
         results = await self.branch(resource).run(statements, last)
         for statement, rows in zip(statements, results):
@@ -57,6 +59,7 @@ class AgentWork:
 
     async def stream(self, resource: str, statement: Statement,
                      more_results: Optional[List[Rows]]) -> RowStream:
+        self.calls += 1
         await self._unit.ensure_gtrid()
         rows = await self.branch(resource).stream(statement, more_results)
         note_statement(self._unit.writers, statement.sql)

@@ -94,7 +94,14 @@ class LocalFirstCore(TransactionCore):
                               "here: call `await tx.promote()` before headers() or gtrid")
         finish(self.ensure_gtrid())
 
+    def check_promotable(self) -> None:
+        if why := self.unpromotable:
+            error = Aborted(why, abort=Abort(AbortCause.CLIENT_ROLLBACK, message=why))
+            self.fail(error)
+            raise error
+
     async def _promote(self) -> None:
+        self.check_promotable()
         self._check_deadline()
         members = self._local_members()
         for member in members:

@@ -32,17 +32,20 @@ class TestModeCore(LocalFirstCore):
         return True
 
     def identify(self) -> None:
+        if not (self.sealed or self.failed):
+            self.check_promotable()
         if not self._options.timeout:
             self.deadline = max(self.deadline, time.monotonic() + 1)
 
     async def promote(self) -> None:
-        pass
+        self.check_promotable()
 
     async def ensure_gtrid(self) -> None:
         raise self.refuse("test mode has no agents: run the statement on a connection of a "
                           "supported driver, or run this test with a cluster")
 
     async def lock(self, options: LockOptions) -> int:
+        self.check_promotable()
         return next(_fencing_tokens)
 
 

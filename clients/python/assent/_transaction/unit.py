@@ -92,6 +92,8 @@ class Unit(scope.Scope):
         self.deferred = False  # Its Begin call is left to its first use.
         self.local = False  # It is local first, and has not been promoted.
         self.exported = False  # Its context may have reached another service.
+        self.exports = 0  # How often its context was read.
+        self.unpromotable = ""  # If set, why a promotion fails.
         self.locking = False  # It has requested a named lock.
         self.bindings: List[Binding] = []
         # Called when the unit and its block have both ended. Their exceptions propagate.
@@ -198,10 +200,13 @@ class Unit(scope.Scope):
         return (await locks.acquire(self.shared, options, owner, self.token)).token
 
     async def use(self, resource: str, connection: Any, ends: Optional[Ends] = None,
-                  local_name: str = "", loan: Optional[Loan] = None) -> Member:
+                  local_name: str = "", loan: Optional[Loan] = None,
+                  without_xa: Optional[Ends] = None) -> Member:
         """Adds a connection that a framework owns, before its first statement. The driver is not
         intercepted, so the framework must call check_open() before each later statement.
-        `local_name`: that of an XA transaction which the framework has begun with xa_id()."""
+        `local_name`: that of an XA transaction which the framework has begun with xa_id().
+        `without_xa`: ends the plain transaction that it has begun on MariaDB or MySQL instead. The
+        caller has set `unpromotable`."""
         with self.working():
             driver = driver_of(connection)
             if any(own.driver.connection is driver.connection for own in self.own):
@@ -210,7 +215,10 @@ class Unit(scope.Scope):
             driver.managed, driver.loan = True, loan
             member = Member(self.shared.io, Guard(resource, driver), self.finisher,
                             self.shared.attendance.client, ends)
-            await (member.adopt(local_name) if local_name else member.take())
+            if without_xa is not None:
+                member.adopt_without_xa(without_xa)
+            else:
+                await (member.adopt(local_name) if local_name else member.take())
             self.own.append(member)
             await self._activate(member)
             return member

@@ -92,6 +92,7 @@ PYMYSQL_RECEIVE = Member("pymysql.connections.Connection._read_query_result", de
 PYMYSQL_SEND = Member("pymysql.connections.Connection._execute_command", declared=True)
 
 _WRAPPER = "django.db.backends.base.base.BaseDatabaseWrapper"
+DJANGO_FROM_TESTCASE = Member("django.db.transaction.Atomic._from_testcase")  # Since 4.1.
 DJANGO_NON_ATOMIC = Member("django.View._non_atomic_requests")
 DJANGO_RELEASE = Member(f"{_WRAPPER}._savepoint_commit", declared=True)
 DJANGO_ROLLBACK_TO = Member(f"{_WRAPPER}._savepoint_rollback", declared=True)
