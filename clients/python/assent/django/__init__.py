@@ -3,6 +3,7 @@
     DATABASES["default"].update(ENGINE="assent.django.backends.postgresql", ASSENT_RESOURCE="shop")
     DATABASES["stock"].update(ENGINE="assent.django.backends.mysql", ASSENT_RESOURCE="stock")
     MIDDLEWARE += ["assent.django.Middleware"]
+    ASSENT = {"SAFEGUARDS": True}
 
     with assent.django.atomic():
         ...
@@ -12,10 +13,11 @@ supported but receives no new features.
 """
 from . import _own_backends, _system_checks
 from ._config import client
+from ._declarations import distributed
 from ._middleware import Middleware
 from ._transactions import atomic, join, run
 
-__all__ = ["Middleware", "atomic", "client", "join", "run"]
+__all__ = ["Middleware", "atomic", "client", "distributed", "join", "run"]
 
 _own_backends.load_before_first_connection()
 _system_checks.register()

@@ -8,7 +8,7 @@ from django.core.signals import request_started
 from django.db import connections
 
 from .._integrations.django.backend import ScopeMixin
-from .._integrations.django.write_guard import RESOURCE
+from .._integrations.django.rules import RESOURCE
 from ._config import is_test_mode
 
 OUTSIDE = "ASSENT_OUTSIDE_REQUESTS"

@@ -6,9 +6,13 @@ from typing import Any, Dict, Iterable, Optional, Sequence, Union
 from django.conf import settings
 from django.core.exceptions import ImproperlyConfigured
 from django.db import connections
+from django.db.backends.signals import connection_created
 
+from .._branch import threads
 from .._integrations.django.backend import ScopeMixin
-from .._integrations.django.write_guard import RESOURCE
+from .._integrations.django.rules import RESOURCE
+from .._integrations.django.write_guard import guard_thread, inherited_rules
+from .._values.safeguards import Safeguards
 from ..client import Client
 from ..errors import InvalidArgument
 
@@ -23,7 +27,14 @@ def client() -> Client:
     for name in options.keys() - known.keys():
         raise ImproperlyConfigured(f"ASSENT has the unknown key {name.upper()!r}: use "
                                    f"{', '.join(known).upper()}")
-    return Client(**options)
+    created = Client(**options)
+    if created._shared.safeguards.on:
+        threads.install_hooks()  # Executors and new threads do not inherit the context.
+    return created
+
+
+def safeguards() -> Safeguards:
+    return client()._shared.safeguards
 
 
 def is_test_mode() -> bool:
@@ -66,3 +77,13 @@ def databases(using: Aliases) -> Dict[str, Any]:
             raise InvalidArgument(f"using names {alias!r}, which has no {RESOURCE}: choose from "
                                   f"{', '.join(known)}")
     return {known[alias]: connections[alias] for alias in aliases}
+
+
+def _guard_other_backend(connection: Any, **_: Any) -> None:
+    """Assent's backends install the guard when they need it."""
+    if not isinstance(connection, ScopeMixin) and (
+            inherited_rules() or getattr(settings, "ASSENT", {}).get("TEST_MODE")):
+        guard_thread(connection)
+
+
+connection_created.connect(_guard_other_backend)

@@ -9,8 +9,10 @@ from django.db import connections
 
 from .._integrations.django.backend import ScopeMixin
 from .._integrations.django.member import has_begun
-from .._integrations.django.write_guard import RESOURCE
+from .._integrations.django.rules import RESOURCE, Rules
+from .._values import private
 from ..errors import InvalidArgument
+from ._config import is_test_mode
 from ._outermost import BlockScope
 
 
@@ -24,25 +26,41 @@ def _note_older_blocks(**_: Any) -> None:
 def mark_blocks_of_middleware(stack: ExitStack, wrappers: Iterable[Any]) -> None:
     """Called before the view. The marks last until the stack closes."""
     for wrapper in wrappers:
-        if (wrapper.in_atomic_block and isinstance(wrapper, ScopeMixin) and
-                not wrapper.block_predates_request):
+        if wrapper.in_atomic_block and (
+                _blocks_in_test(wrapper) if is_test_mode() else
+                isinstance(wrapper, ScopeMixin) and not wrapper.block_predates_request):
             wrapper.in_block_of_middleware = True
             stack.callback(setattr, wrapper, "in_block_of_middleware", False)
 
 
-def adopt_block_of_middleware(wrappers: Collection[Any],
-                              options: Dict[str, Any]) -> Optional[BlockScope]:
+def _blocks_in_test(wrapper: Any) -> int:
+    """The atomic blocks that are not those of a TestCase. Django tells them apart since 4.1."""
+    return sum(not private.DJANGO_FROM_TESTCASE.find(block, True)
+               for block in getattr(wrapper, "atomic_blocks", ()))
+
+
+def surrounded_in_test(wrappers: Iterable[Any]) -> Optional[Any]:
+    """In test mode, a database whose atomic block would prevent a scope in production."""
+    inside = [wrapper for wrapper in wrappers for _ in range(_blocks_in_test(wrapper))]
+    adopted = len(inside) == 1 and getattr(inside[0], "in_block_of_middleware", False)
+    return inside[0] if inside and not adopted else None
+
+
+def adopt_block_of_middleware(wrappers: Collection[Any], options: Dict[str, Any],
+                              rules: Rules) -> Optional[BlockScope]:
     """Begins a scope, if exactly one of the databases is in a block, and that is a middleware's."""
     inside = [wrapper for wrapper in wrappers if wrapper.in_atomic_block]
     if len(inside) != 1 or not _can_adopt(wrapper := inside[0]):
         return None
-    if (wrapper.vendor != "postgresql" or "isolation" in options) and has_begun(wrapper):
+    needs_xa = wrapper.vendor != "postgresql" and not rules.ordinary
+    if (needs_xa or "isolation" in options) and has_begun(wrapper):
         raise InvalidArgument(
             f"a middleware's atomic block has already used the database {wrapper.alias!r}, whose "
             "transaction can no longer become part of a scope: let no middleware run the view in "
             "transaction.atomic. For django-reversion, set atomic = False in a subclass of "
             "RevisionMiddleware")
-    return BlockScope(options, lambda scope: scope.adopt(wrapper.settings_dict[RESOURCE], wrapper))
+    return BlockScope(options, rules,
+                      lambda scope: scope.adopt(wrapper.settings_dict[RESOURCE], wrapper))
 
 
 def _can_adopt(wrapper: Any) -> bool:

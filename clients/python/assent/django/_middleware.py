@@ -12,6 +12,7 @@ from django.utils.module_loading import import_string
 
 from .._integrations import http
 from .._integrations.django.backend import block_observer
+from .._integrations.django.rules import Rules
 from .._transaction import running
 from .._transport.io import finish
 from .._values import private
@@ -19,7 +20,8 @@ from .._values.options import truncated
 from ..errors import Aborted
 from . import _own_backends
 from ._checks import check_with_middleware
-from ._config import databases, is_test_mode, uses_scopes
+from ._config import databases, is_test_mode, safeguards, uses_scopes
+from ._declarations import is_declared
 from ._enclosing import adopt_block_of_middleware, mark_blocks_of_middleware
 from ._requests import (BackendBlocks, EnclosedBlocks, SavepointBlocks, TestModeBlocks, ViewBlocks,
                         fail)
@@ -95,7 +97,10 @@ class Middleware:
         options = {"label": truncated(f"{request.method} {request.path}", 128)}
         if self.isolation is not None:
             options["isolation"] = self.isolation
-        arguments = view.stack, list(atomic.values())[::-1], self._exact, options
+        ordinary = safeguards().on and not (self.isolation or is_declared(function, request.method))
+        rules = functools.partial(Rules, safeguards(), exclusive=False, members=atomic,
+                                  outside=found.keys() - atomic.keys(), ordinary=ordinary)
+        arguments = view.stack, list(atomic.values())[::-1], self._exact, options, rules
         scoped = uses_scopes(found.values())
         view.unit = running.unit() or view.unit  # A later middleware may have begun one.
         if view.unit is not None:
@@ -106,7 +111,7 @@ class Middleware:
         elif is_test_mode():
             view.blocks = TestModeBlocks(*arguments)
         elif scoped:
-            block = adopt_block_of_middleware(atomic.values(), options)
+            block = adopt_block_of_middleware(atomic.values(), options, rules())
             view.blocks = EnclosedBlocks(block, *arguments) if block else BackendBlocks(*arguments)
         else:
             view.blocks = _own_backends.load().RequestBlocks(*arguments)

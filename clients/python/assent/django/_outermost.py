@@ -1,7 +1,7 @@
 """Begins and ends a transaction over Assent's backends."""
 import sys
 from contextlib import contextmanager
-from typing import Any, Callable, Container, Dict, Iterator, Optional
+from typing import Any, Callable, Dict, Iterator, Optional
 
 from django.db import DatabaseError, IntegrityError
 
@@ -11,6 +11,7 @@ from .._integrations.django import query_caches
 from .._integrations.django.backend import block_observer
 from .._integrations.django.errors import also, as_django_error, django_cause
 from .._integrations.django.member import Membership
+from .._integrations.django.rules import Rules
 from .._integrations.django.scope import BackendScope, scope_of
 from .._transaction.pending import PendingUnit
 from .._transaction.unit import Unit
@@ -60,8 +61,7 @@ class _PendingTransaction(Transaction):
 class OutermostScope:
     """A transaction over Assent's backends. Its caller adds the databases to `scope`."""
 
-    def __init__(self, options: Dict[str, Any], guard_writes: bool,
-                 resources: Container[str] = ()) -> None:
+    def __init__(self, options: Dict[str, Any], rules: Rules) -> None:
         self.tx: Transaction
         source: Any
         if options.keys() <= {"label"} and not Unit.observers:
@@ -73,7 +73,7 @@ class OutermostScope:
             with django_errors():
                 self.tx = _config.client().transaction(**options).__enter__()
             source = self.tx._core
-        self.scope = BackendScope(source, guard_writes, resources)
+        self.scope = BackendScope(source, rules)
 
     def __exit__(self, _type: object, error: Optional[BaseException], _traceback: object) -> None:
         context.leave(self.scope.source)
@@ -94,10 +94,10 @@ class BlockScope(OutermostScope):
 
     ended = False
 
-    def __init__(self, options: Dict[str, Any],
+    def __init__(self, options: Dict[str, Any], rules: Rules,
                  attach: Callable[[BackendScope], Membership]) -> None:
         self._outer_error = sys.exc_info()[1]
-        super().__init__(options, guard_writes=False)
+        super().__init__(options, rules)
         try:
             self.outermost = attach(self.scope)
         except BaseException as error:

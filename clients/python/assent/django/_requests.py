@@ -9,9 +9,10 @@ from abc import abstractmethod
 from contextlib import ExitStack
 from typing import Any, Callable, Dict, List, Optional
 
-from .._integrations.django.member import aborted
+from .._integrations.django import query_caches
+from .._integrations.django.errors import aborted
+from .._integrations.django.rules import RESOURCE, Rules
 from .._integrations.django.scope import TestScope, require_autocommit
-from .._integrations.django.write_guard import RESOURCE
 from .._transaction.unit import Unit
 from ._config import client
 from ._outermost import BlockScope
@@ -29,11 +30,12 @@ class ViewBlocks:
     block before the view does. Otherwise later blocks are treated like the view's."""
 
     def __init__(self, stack: ExitStack, databases: List[Any], exact: bool,
-                 options: Dict[str, Any]) -> None:
+                 options: Dict[str, Any], rules: Callable[[], Rules]) -> None:
         self._stack = stack
         self._databases = databases
         self._exact = exact
         self._options = options
+        self._rules = rules
         self._expected = True
         self._outer_error = sys.exc_info()[1]
 
@@ -63,7 +65,7 @@ class BackendBlocks(ViewBlocks):
         if self._block is None or self._block.ended:
             if self._expected and database is self._databases[0]:
                 self._expected &= not self._exact
-                self._block = BlockScope(self._options, lambda scope: scope.attach(
+                self._block = BlockScope(self._options, self._rules(), lambda scope: scope.attach(
                     database.settings_dict[RESOURCE], database))
         elif (scope := self._block.scope).unused:
             if scope.wrappers + [database] == self._databases[:len(scope.wrappers) + 1]:
@@ -184,6 +186,17 @@ class TestModeBlocks(SurroundedBlocks):
     """Django commits the blocks itself, and sends the same statements as without Assent."""
 
     def watch(self) -> None:
+        self._undone: List[Any] = []
+        self._hooks: List[Any] = []
+        for database in self._databases:
+            if self._sets_savepoint(database):
+                wrap_on_instance(self._stack, database, "savepoint_commit", functools.partial(
+                    self._release_or_undo, database, len(database.savepoint_ids),
+                    database.savepoint_rollback))
+            else:
+                wrap_on_instance(self._stack, database, "commit",
+                                 functools.partial(self._commit_or_undo, database,
+                                                   database.rollback))
         super().watch()
         outermost = self._databases[0]
         wrap_on_instance(self._stack, outermost, "rollback", self._roll_back_outermost)
@@ -198,7 +211,39 @@ class TestModeBlocks(SurroundedBlocks):
         if self._expected and self.unit is None:
             self._rolled_back, self._outer_error = False, sys.exc_info()[1]
             self.unit = self._transaction.enter_context(client().transaction(**self._options))._core
-            TestScope(self.unit, guard_writes=False)
+            self._undone, self._hooks = [], []
+            scope = TestScope(self.unit, self._rules())
+            for database in self._databases:
+                scope.include(database)
+
+    def _has_failed(self) -> bool:
+        return self.unit is not None and self.unit.failed
+
+    def _note_rollback(self, database: Any) -> None:
+        super()._note_rollback(database)
+        self._undone.append(database)
+
+    def _release_or_undo(self, database: Any, depth: int, roll_back: Any, original: Any,
+                         savepoint: str) -> None:
+        if (len(database.savepoint_ids) == depth and self._has_failed() and
+                database not in self._undone):
+            roll_back(savepoint)
+        original(savepoint)
+
+    def _commit_or_undo(self, database: Any, roll_back: Any, original: Any) -> None:
+        if self._has_failed():
+            roll_back()
+            return
+        original()
+        if self.unit is None or not self.unit.shared.safeguards.on:
+            return
+        # The hooks wait for the last commit. Inside the scope, its guards would apply to them.
+        if database is self._databases[0]:
+            database.run_on_commit[:0] = self._hooks
+        else:
+            query_caches.take_commit_hook(database)  # The end of the block does its work.
+            self._hooks += database.run_on_commit
+            database.run_on_commit = []
 
     def _savepoint(self, depth: int, original: Any) -> Any:
         savepoint = original()

@@ -8,7 +8,7 @@ from django.db import connections
 from django.utils.module_loading import import_string
 
 from .._integrations.django.backend import ScopeMixin
-from .._integrations.django.write_guard import RESOURCE
+from .._integrations.django.rules import RESOURCE
 from ._middleware import Middleware
 
 # Takes the alias, the ENGINE, and whether that is PostgreSQL. Returns a warning if one is due.

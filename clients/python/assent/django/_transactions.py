@@ -7,8 +7,10 @@ from typing import Any, Callable, Dict, Iterator, List, Optional, TypeVar, cast,
 from .._branch import scope as context
 from .._branch.patching import returns_coroutine
 from .._integrations.django.backend import ScopeMixin
-from .._integrations.django.member import aborted
-from .._integrations.django.scope import enter_atomic
+from .._integrations.django.errors import aborted
+from .._integrations.django.rules import Rules, declare_distributed
+from .._integrations.django.scope import (belongs_to_thread, enter_atomic, require_autocommit,
+                                          scope_of)
 from .._transaction import running
 from .._transaction.unit import Unit
 from .._values import private
@@ -16,8 +18,8 @@ from ..client import Transaction
 from ..context import Carrier
 from ..errors import InvalidArgument
 from . import _own_backends
-from ._config import Aliases, client, databases, is_test_mode, resources, uses_scopes
-from ._enclosing import adopt_block_of_middleware
+from ._config import Aliases, client, databases, is_test_mode, resources, safeguards, uses_scopes
+from ._enclosing import adopt_block_of_middleware, surrounded_in_test
 from ._outermost import OutermostScope, django_errors, end_if_marked
 
 T = TypeVar("T")
@@ -28,6 +30,10 @@ def _idle_databases(using: Aliases) -> Dict[str, Any]:
     found = databases(using)
     if not uses_scopes(found.values()):
         _own_backends.load().require_idle(found)
+    elif is_test_mode() and not context.units() and (
+            inside := surrounded_in_test(found.values())) and safeguards().apply(
+            "a test begins a scope inside transaction.atomic, which is refused outside test mode"):
+        require_autocommit(inside)
     return found
 
 
@@ -40,7 +46,8 @@ def _transaction_options(using: Aliases, options: Dict[str, Any]) -> Dict[str, A
 def _surrounding_unit(using: Aliases, options: Dict[str, Any]) -> Optional[Unit]:
     if not context.units() and not is_test_mode():
         inherited = {name: options[name] for name in ("label", "isolation") if options.get(name)}
-        adopt_block_of_middleware(databases(using).values(), inherited)
+        adopt_block_of_middleware(databases(using).values(), inherited,
+                                  Rules(safeguards(), exclusive=False))
     unit = running.unit()
     return None if unit is None or unit.sealed else unit
 
@@ -62,6 +69,7 @@ def _block(using: Aliases, options: Dict[str, Any]) -> Iterator[Transaction]:
             raise InvalidArgument("Django can't take part in a transaction of AsyncClient: use "
                                   "assent.django.Middleware, also under ASGI")
         found = databases(using)
+    declare_distributed()
     inner = _savepoints if uses_scopes(found.values()) else _own_backends.load().inner_block
     with inner(unit, found):
         yield unit.public
@@ -76,7 +84,7 @@ def _savepoints(unit: Unit, found: Dict[str, Any]) -> Iterator[None]:
         with ExitStack() as stack:
             for resource, database in found.items():
                 unit.public.enlist(resource, database)
-            entered = [one for one in found.values() if enter_atomic(stack, one)]
+            entered = [one for one in _undoable(unit, found) if enter_atomic(stack, one)]
             yield
             releasing = not any(one.needs_rollback for one in entered)
             for database in () if releasing else entered:
@@ -88,9 +96,28 @@ def _savepoints(unit: Unit, found: Dict[str, Any]) -> Iterator[None]:
         if undone and releasing and not unit.local:
             unit.fail(aborted("an inner block failed at its end, when another database may already "
                               "have released its savepoint"))
-        if undone and (unit.exported or not unit.agent_work.empty):
-            unit.fail(aborted("an inner block was rolled back, but a savepoint can't undo the work "
-                              "of another service or of an agent"))
+        if undone:
+            _abort_if_inexact(unit)
+
+
+def _undoable(unit: Unit, found: Dict[str, Any]) -> List[Any]:
+    """With safeguards, also the databases of the outer scope that `using` omits."""
+    scope, named = scope_of(unit), list(found.values())
+    outer = scope.wrappers if scope is not None and unit.shared.safeguards.on else []
+    return named + [one for one in outer if one not in named and belongs_to_thread(one)]
+
+
+def _abort_if_inexact(unit: Unit) -> None:
+    """Each savepoint checks for the calls that it spans. Without safeguards, an earlier one counts
+    too."""
+    guards, scope = unit.shared.safeguards, scope_of(unit)
+    if not guards.on and (unit.exported or not unit.agent_work.empty):
+        unit.fail(aborted("an inner block was rolled back, but a savepoint can't undo the work of "
+                          "another service or of an agent"))
+    elif scope is not None and not unit.failed and scope.has_other_connections() and guards.apply(
+            "an inner scope was rolled back, but not on the connections that are not Django's"):
+        unit.fail(aborted("an inner block was rolled back, but it has no savepoint on an enlisted "
+                          "connection that is not Django's: let the exception end the transaction"))
 
 
 def _begin_on_backends(using: Aliases, options: Dict[str, Any]) -> Optional[OutermostScope]:
@@ -101,7 +128,7 @@ def _begin_on_backends(using: Aliases, options: Dict[str, Any]) -> Optional[Oute
     if not found or not all(isinstance(one, ScopeMixin) and not one.in_atomic_block
                             for one in found.values()):
         return None
-    block = OutermostScope(options, True, found)
+    block = OutermostScope(options, Rules(safeguards(), members=found))
     try:
         for resource, database in found.items():
             block.scope.add(resource, database)

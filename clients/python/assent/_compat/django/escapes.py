@@ -9,7 +9,7 @@ from ..._branch.patching import wrap_method
 from ..._drivers.screening import may_write
 from ..._integrations.django.backend import ScopeMixin
 from ..._integrations.django.scope import scope_of
-from ..._integrations.django.write_guard import RESOURCE
+from ..._integrations.django.rules import RESOURCE
 from ..._transaction import running
 from . import binding
 

@@ -5,7 +5,7 @@ from typing import TYPE_CHECKING, Any, Callable, Optional
 
 from ..._branch import scope
 from .member import Membership
-from .write_guard import guard_against
+from .write_guard import guard_against, guard_thread, inherited_rules
 
 if TYPE_CHECKING:
     from django.db.backends.base.base import BaseDatabaseWrapper as _Base
@@ -39,8 +39,11 @@ class ScopeMixin(_Base):  # type: ignore[misc]
             self.membership.end_block()
 
     def cursor(self) -> Any:
-        if self.membership is None and (unit := scope.current()) and not unit.integrated:
-            guard_against(unit, self)
+        if self.membership is None:
+            if (unit := scope.current()) and not unit.integrated:
+                guard_against(unit, self)
+            elif inherited_rules():
+                guard_thread(self)
         return super().cursor()
 
     def validate_no_broken_transaction(self) -> None:
@@ -112,6 +115,7 @@ class ScopeMixin(_Base):  # type: ignore[misc]
     def _savepoint(self, sid: str) -> None:
         if unused := self._unused():
             unused.savepoints.append(sid)
+            unused.control.note_savepoint(sid)
         else:
             super()._savepoint(sid)
 
@@ -124,6 +128,7 @@ class ScopeMixin(_Base):  # type: ignore[misc]
     def _savepoint_rollback(self, sid: str) -> None:
         if (unused := self._unused()) and sid in unused.savepoints:
             del unused.savepoints[unused.savepoints.index(sid) + 1:]
+            unused.control.note_rollback(sid)
         elif not self._lost():
             super()._savepoint_rollback(sid)
         if self.membership is not None and not self.needs_rollback:

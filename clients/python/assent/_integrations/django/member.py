@@ -6,15 +6,19 @@ from django import db
 from django.db.transaction import TransactionManagementError
 
 from ..._branch.member import Member
-from ..._drivers.local import (is_interruption, new_local_name, unknown_outcome, xa_commit, xa_id,
-                               xa_rollback)
+from ..._drivers.database_errors import Diagnosis
+from ..._drivers.local import (Ends, is_interruption, new_local_name, unknown_outcome, xa_commit,
+                               xa_id, xa_rollback)
 from ..._drivers.screening import why_not_serializable
+from ..._generated.database_errors import Condition
 from ..._transaction.unit import Unit
 from ..._transport.io import finish
 from ...errors import Aborted
-from ...outcome import Abort, AbortCause
-from .errors import as_django_error
+from .control import TransactionControl
+from .errors import aborted, as_django_error
 from .loans import loan_of
+from .rules import Rules, why_unpromotable
+from .write_guard import inherited_rules, refuse_stray_write
 
 # What Django's connect() and close() reset.
 _BLOCK_STATE = ("autocommit", "in_atomic_block", "savepoint_ids", "atomic_blocks", "needs_rollback",
@@ -23,12 +27,8 @@ _IDLE, _OPEN, _UNKNOWN = 0, 2, 4  # PGTransactionStatusType
 _TRANSACTION_IN_PROGRESS = 1568  # ER_CANT_CHANGE_TX_CHARACTERISTICS
 
 
-def aborted(message: str) -> Aborted:
-    return Aborted(message, abort=Abort(AbortCause.CLIENT_ROLLBACK, message=message))
-
-
 def has_begun(wrapper: Any) -> bool:
-    """Whether a statement has begun the transaction of an atomic block that is outside a scope."""
+    """Whether a statement has begun the transaction of an atomic block that does not use XA."""
     if wrapper.vendor == "postgresql":
         return bool(wrapper.connection.info.transaction_status != _IDLE)
     # MySQL has no variable for it. A transaction refuses this statement, which changes nothing.
@@ -56,14 +56,18 @@ class Membership:
     _local_name = _xid = ""
     _running = 0  # Statements.
     _restarted = False  # See Member.note_statement.
+    _opened = False  # PostgreSQL was in a transaction after the last statement.
+    _without_xa = False  # On MariaDB or MySQL, its transaction is that of plain Django.
     _broken = False  # Its own commit has failed.
 
-    def __init__(self, source: Any, resource: str, wrapper: Any,
+    def __init__(self, source: Any, rules: Rules, resource: str, wrapper: Any,
                  siblings: List["Membership"]) -> None:
         """`source`: a Unit or a PendingUnit. `siblings`: all memberships of the scope."""
         self.wrapper = wrapper
         self.savepoints: List[str] = []  # Those that wait for the first use.
+        self.control = TransactionControl(source, wrapper, rules.safeguards)
         self._source = source
+        self._rules = rules
         self._siblings = siblings
         self._resource = resource
         self._postgresql: bool = wrapper.vendor == "postgresql"
@@ -96,6 +100,10 @@ class Membership:
         self.block_has_begun = self.wrapper.in_atomic_block
         if not self.block_has_begun:
             self._set_driver_autocommit(False)
+        elif not self._postgresql and self._rules.ordinary:
+            self.used = self._without_xa = True
+            if not self._source.pending:
+                self.join_unit()
         elif not self._postgresql:
             self._send("SET autocommit = 1")  # As in any scope: XA START begins the transaction.
         self.wrapper.membership = self
@@ -146,16 +154,25 @@ class Membership:
                     wrapper.close_if_health_check_failed()
                 wrapper.ensure_connection()
         bypassed = self.savepoints and self.begun_by_driver()
+        if self._rules.ordinary and not self._postgresql and self._is_first():
+            with wrapper.wrap_database_errors:
+                wrapper.driver_connection.autocommit(False)
+            self._without_xa = True
         if not (self._source.pending and self._begin_alone()):
             self.join_unit()
         if self.savepoints:
             self._send_savepoints(bool(bypassed))
 
+    def _is_first(self) -> bool:
+        if self._source.pending:
+            return not any(one.used for one in self._siblings)
+        return self._unit.local and not any(own.used for own in self._unit.own)
+
     def _begin_alone(self) -> bool:
         with self._source.lock:
             if not self._source.pending or any(one.used for one in self._siblings):
                 return False
-            if not self._postgresql:
+            if not (self._postgresql or self._without_xa):
                 name = new_local_name()
                 xid = xa_id(name, self._resource)
                 self._send(f"XA START {xid}")
@@ -172,15 +189,18 @@ class Membership:
                 self.wrapper.driver_connection.query(sql)
 
     def join_unit(self) -> None:
-        wrapper = self.wrapper
+        wrapper, connection, ends = self.wrapper, self.wrapper.driver_connection, None
+        if self._without_xa:
+            ends = Ends(connection.commit, connection.rollback)
+            self._unit.unpromotable = why_unpromotable(wrapper.alias)
         try:
-            member = finish(self._unit.use(self._resource, wrapper.driver_connection,
-                                           local_name=self._local_name,
-                                           loan=loan_of(self._unit, wrapper)))
+            member = finish(self._unit.use(self._resource, connection, local_name=self._local_name,
+                                           loan=loan_of(self._unit, wrapper), without_xa=ends))
         except Aborted:
             wrapper.errors_occurred = True
             raise
         member.restarted, member.guard.running = self._restarted, self._running
+        member.opened = self._opened and self._rules.safeguards.on
         self.member, self.used = member, True
         if member.guard.serializable and self._postgresql:
             # A many-to-many add() then reads the existing rows instead of skipping conflicts.
@@ -201,13 +221,19 @@ class Membership:
     def can_commit_alone(self) -> bool:
         if self.rolled_back or self.wrapper.needs_rollback or self.wrapper.savepoint_ids:
             return False
-        return not self._postgresql or self._status() in (
+        return not self._postgresql or not self._was_ended() and self._status() in (
             (_IDLE, _OPEN) if self.used else (_IDLE, _UNKNOWN))
+
+    def _was_ended(self) -> bool:
+        """Whether the scope must abort because of a commit or rollback on the driver's connection,
+        which can be noticed only afterwards."""
+        return self._opened and self._status() == _IDLE and self._rules.safeguards.apply(
+            "a commit or rollback on the driver's connection has ended a scope's transaction")
 
     def commit_alone(self) -> None:
         """Raises Django's errors, or OutcomeUnknown."""
         self._broken = True
-        if self._postgresql:
+        if self._postgresql or self._without_xa:
             with self.wrapper.wrap_database_errors:
                 self.wrapper.driver_connection.commit()
         else:
@@ -253,28 +279,59 @@ class Membership:
             self.wrapper.validate_no_broken_transaction()  # The cursor is older than the scope.
         if not self.used:
             return execute(sql, params, many, context)
-        if self.member is not None and self.member.guard.serializable:
-            text = self.member.driver.text(sql)
-            if why := why_not_serializable(text, self.member.driver.dialect(text)):
-                raise self._unit.refuse(f"{self._resource}: {why}")
+        self._admit(sql)
+        commands = self.control.screen(sql)
         self._count_running(1)
         try:
             result = execute(sql, params, many, context)
         except db.Error as error:
             if not isinstance(error, (Aborted, TransactionManagementError)):
                 self._source.resolve()
-                if self.member is not None:
-                    self.member.note_failure(error)
+                self._note_failure(error)
             raise
         finally:
             self._count_running(-1)
+            self.control.track(commands)
         if many and isinstance(params, Sized) and len(params) == 0:  # psycopg2 omits even BEGIN.
             return result
+        self._opened = self._postgresql and self._status() != _IDLE
         if self.member is not None:
             self.member.note_statement()
-        elif self._postgresql and self._status() == _IDLE:
+            self.member.opened = self._opened and self._rules.safeguards.on
+        elif self._postgresql and not self._opened:
             self._restarted = True
         return result
+
+    def _admit(self, sql: Any) -> None:
+        if (rules := inherited_rules()) and rules.thread is None:  # The work of an earlier scope.
+            refuse_stray_write(sql, self.wrapper, rules)
+        if not self.lost and self._was_ended():
+            self._unit.fail(aborted(f"the transaction of the database {self.wrapper.alias!r} was "
+                                    "ended on the driver's connection: use transaction.atomic"))
+            if self.member is not None:
+                self.member.escaped = True
+        if self.member is not None and self.member.guard.serializable:
+            text = self.member.driver.text(sql)
+            if why := why_not_serializable(text, self.member.driver.dialect(text)):
+                raise self._unit.refuse(f"{self._resource}: {why}")
+
+    def _note_failure(self, error: Exception) -> None:
+        if self.member is None:
+            return
+        self.member.note_failure(error)
+        guard = self.member.guard
+        if self._without_xa and guard.failure is None and self._has_given_up(error):
+            guard.failure = guard.last_failure  # Later statements would begin another transaction.
+
+    def _has_given_up(self, error: Exception) -> bool:
+        """Whether the server has rolled back more than the failed statement."""
+        found = Diagnosis(error)
+        if not (found.has(Condition.BRANCH_ROLLED_BACK) or found.has(Condition.LOCK_WAIT_EXPIRED)):
+            return False
+        try:
+            return not has_begun(self.wrapper)
+        except db.Error:
+            return True
 
     def _count_running(self, change: int) -> None:
         self._running += change
@@ -316,9 +373,12 @@ class Membership:
             return False
         if not self._source.pending and self._unit.discarded(connection):
             return False
-        if not self._postgresql:
-            return True
         try:
+            if self._without_xa and connection is not None:
+                with self.wrapper.wrap_database_errors:
+                    if self.member is None and not self._source.kept:
+                        connection.rollback()  # Turning autocommit on would commit.
+                    connection.autocommit(True)
             if not self.used and self.begun_by_driver():
                 with self.wrapper.wrap_database_errors:
                     connection.rollback()

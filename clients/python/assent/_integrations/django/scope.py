@@ -3,7 +3,7 @@ import functools
 import threading
 from abc import ABC, abstractmethod
 from contextlib import ExitStack
-from typing import Any, Callable, Container, Dict, List, Optional, Tuple
+from typing import Any, Callable, Dict, List, Optional, Tuple
 
 from django.conf import settings
 from django.db import DEFAULT_DB_ALIAS, DatabaseError, connection, connections, transaction
@@ -20,8 +20,11 @@ from ...errors import InvalidArgument
 from ...outcome import Outcome
 from . import query_caches
 from .backend import ScopeMixin
-from .member import Membership, aborted
-from .write_guard import RESOURCE, WriteGuard
+from .errors import aborted
+from .member import Membership
+from .rehearsal import Rehearsal
+from .rules import RESOURCE, Rules
+from .write_guard import WriteGuard
 
 
 def run_hook(hook: Callable[[], Any]) -> None:
@@ -41,7 +44,7 @@ def enter_atomic(stack: ExitStack, wrapper: Any) -> bool:
     return True
 
 
-def _belongs_to_thread(wrapper: Any) -> bool:
+def belongs_to_thread(wrapper: Any) -> bool:
     """Django's atomic blocks can reach no other database object."""
     try:
         return connections[wrapper.alias] is wrapper
@@ -66,19 +69,20 @@ def require_autocommit(wrapper: Any) -> None:
 class Scope(ABC):
     """It adds itself to the unit's bindings."""
 
-    def __init__(self, source: Any, guard_writes: bool, resources: Container[str] = ()) -> None:
-        """`source`: a Unit or a PendingUnit. `guard_writes`: refuses writes to the databases that
-        take no part. `resources`: some that will."""
+    def __init__(self, source: Any, rules: Rules) -> None:
+        """`source`: a Unit or a PendingUnit."""
         self.source = source
+        self.rules = rules
         self.wrappers: List[Any] = []
         self._hooks: List[Tuple[Any, List[Any]]] = []  # Each database with its run_on_commit.
         self._cache_hooks: List[Callable[[], None]] = []  # They precede the others.
         source.integrated = True
-        self._guards = [
-            WriteGuard(source, connections[alias], self.wrappers.__contains__)
+        rules.begin(source)
+        self._guards: List[Any] = [
+            WriteGuard(source, connections[alias], self.wrappers.__contains__,
+                       None if rules.exclusive else rules.safeguards)
             for alias, database in settings.DATABASES.items()
-            if guard_writes and (resource := database.get(RESOURCE, "")) is not None and
-            resource not in resources]
+            if database.get(RESOURCE) not in rules.members and rules.covers(alias, database)]
         if source.pending:
             source.adopt = self._bind
         else:
@@ -103,6 +107,12 @@ class Scope(ABC):
 
     @abstractmethod
     def _detach(self, kept: bool) -> None: ...
+
+    def has_other_connections(self) -> bool:
+        """Whether the unit has used a connection that is not Django's."""
+        ours = [getattr(wrapper, "membership", None) for wrapper in self.wrappers]
+        members = [one.member for one in ours if one is not None]
+        return any(own.used and own not in members for own in self.unit.own)
 
     def _check(self, wrapper: Any, failed: bool, depth: int) -> None:
         if self.unit.in_block:
@@ -131,6 +141,7 @@ class Scope(ABC):
     def _exit(self, kept: bool) -> None:
         for guard in self._guards:
             guard.remove()
+        self.rules.end()
         self._detach(kept)
         if not kept:
             return
@@ -145,11 +156,10 @@ class Scope(ABC):
 
 
 class BackendScope(Scope):
-    def __init__(self, source: Any, guard_writes: bool = True,
-                 resources: Container[str] = ()) -> None:
+    def __init__(self, source: Any, rules: Rules) -> None:
         self._memberships: List[Membership] = []
         self._blocks: List[Tuple[Membership, Any]] = []  # The Atomic objects that it has entered.
-        super().__init__(source, guard_writes, resources)
+        super().__init__(source, rules)
 
     def _bind(self, unit: Unit) -> None:
         super()._bind(unit)
@@ -193,8 +203,8 @@ class BackendScope(Scope):
 
     def adopt(self, resource: str, wrapper: Any) -> Membership:
         """Also for a database whose outermost block has begun. On MariaDB and MySQL, that block
-        must not have sent a statement."""
-        membership = Membership(self.source, resource, wrapper, self._memberships)
+        must not have sent a statement, unless the scope is ordinary."""
+        membership = Membership(self.source, self.rules, resource, wrapper, self._memberships)
         membership.attach()
         self._memberships.append(membership)
         self.wrappers.append(wrapper)
@@ -204,7 +214,7 @@ class BackendScope(Scope):
         membership = self.attach(resource, wrapper)
         block = transaction.atomic(wrapper.alias)
         # Only a unit can be given the database object of another thread.
-        if self.source.pending or self.unit.owner is caller() and _belongs_to_thread(wrapper):
+        if self.source.pending or self.unit.owner is caller() and belongs_to_thread(wrapper):
             block.__enter__()
             self._blocks.append((membership, block))
         else:  # The thread that ends the scope could not leave the block.
@@ -242,7 +252,7 @@ class BackendScope(Scope):
                                        for invalidate in self._take_invalidations()]
 
     def _take_invalidations(self) -> List[Callable[[], None]]:
-        return [invalidate for wrapper in self.wrappers if _belongs_to_thread(wrapper)
+        return [invalidate for wrapper in self.wrappers if belongs_to_thread(wrapper)
                 for invalidate in query_caches.take_invalidations(wrapper.alias)]
 
     def _take_all_hooks(self) -> None:
@@ -274,7 +284,7 @@ class BackendScope(Scope):
         every database afterwards."""
         while self._blocks:
             membership, block = self._blocks.pop()
-            if _belongs_to_thread(membership.wrapper):
+            if belongs_to_thread(membership.wrapper):
                 membership.wrapper.savepoint_ids = []  # Inner blocks may still be open.
                 membership.on_block_end = functools.partial(self._leave_blocks, error, failures)
                 try:
@@ -297,18 +307,26 @@ def _nesting(wrapper: Any) -> int:
 class TestScope(Scope):
     """Django's own atomic blocks, on any backend. Inside a TestCase they are savepoints."""
 
-    def __init__(self, unit: Unit, guard_writes: bool = True) -> None:
-        super().__init__(unit, guard_writes)
+    def __init__(self, unit: Unit, rules: Rules) -> None:
+        super().__init__(unit, rules)
+        self._used: List[Any] = []
         self._blocks = ExitStack()
         self._depths: Dict[Any, int] = {}
         self._nesting = {wrapper.alias: _nesting(wrapper) for wrapper in connections.all()}
 
     def add(self, resource: str, wrapper: Any) -> None:
         if _nesting(wrapper) > self._nesting[wrapper.alias]:
-            self.wrappers.append(wrapper)  # It is in a block that will end first, such as a view's.
+            self.include(wrapper)
         elif enter_atomic(self._blocks, wrapper):
-            self.wrappers.append(wrapper)
+            self.include(wrapper)
             self._depths[wrapper] = len(wrapper.savepoint_ids)
+
+    def include(self, wrapper: Any) -> None:
+        """By itself, for a database whose block will end before the scope, such as a view's."""
+        self.wrappers.append(wrapper)
+        self._guards.append(guard := Rehearsal(self.source, wrapper, self.rules, self._used))
+        if wrapper.vendor == "mysql" and getattr(wrapper, "in_block_of_middleware", False):
+            guard.note_use()
 
     def rolls_back_quietly(self) -> bool:
         return not self.unit.failed and any(wrapper.needs_rollback for wrapper in self.wrappers)
@@ -338,7 +356,16 @@ def claim(unit: Unit, resource: str, given: Any) -> bool:
     if not unit.shared.io.blocks:
         raise InvalidArgument("Django can't take part in a transaction of AsyncClient: use "
                               "assent.django.atomic in a function that sync_to_async calls")
-    scope = scope_of(unit) or (TestScope if unit.shared.test_mode else BackendScope)(unit)
-    if wrapper not in scope.wrappers:
-        scope.add(resource, wrapper)
+    safeguards = unit.shared.safeguards
+    scope = scope_of(unit) or (TestScope if unit.shared.test_mode else BackendScope)(
+        unit, Rules(safeguards))
+    if wrapper in scope.wrappers:
+        return True
+    if any(one.alias == wrapper.alias for one in scope.wrappers) and safeguards.apply(
+            "a scope has a second session on one database, which does not see the first's writes"):
+        raise unit.refuse(
+            f"the transaction already has another connection to the database {wrapper.alias!r}: "
+            "write in the thread of the block, or start independent work inside "
+            "`with assent.detached():`")
+    scope.add(resource, wrapper)
     return True

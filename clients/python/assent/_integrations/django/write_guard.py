@@ -1,20 +1,28 @@
 """Refuses writes to a Django database that takes no part in the running transaction."""
-from typing import Any, Callable
+import threading
+from typing import Any, Callable, Optional
 
-from ..._branch import scope
+from ..._branch import scope, threads
 from ..._drivers.screening import may_write
+from ..._values.safeguards import Safeguards
+from ...errors import InvalidArgument
+from .rules import RESOURCE, Rules, rules_of
 
-RESOURCE = "ASSENT_RESOURCE"
+
+def _writes(sql: Any, wrapper: Any) -> bool:
+    return may_write(str(sql), wrapper.vendor == "postgresql")
 
 
 class WriteGuard:
     """An execute wrapper."""
 
-    def __init__(self, source: Any, wrapper: Any, allowed: Callable[[Any], bool]) -> None:
+    def __init__(self, source: Any, wrapper: Any, allowed: Callable[[Any], bool],
+                 only_with: Optional[Safeguards] = None) -> None:
         """`source`: a Unit or a PendingUnit. `allowed`: whether the database now takes part."""
         self.source = source
         self._wrapper = wrapper
         self._allowed = allowed
+        self._only_with = only_with
         wrapper.execute_wrappers.insert(0, self)  # Django pops others from the end.
 
     def remove(self) -> None:
@@ -24,11 +32,13 @@ class WriteGuard:
     def __call__(self, execute: Any, sql: Any, params: Any, many: bool, context: Any) -> Any:
         wrapper = self._wrapper
         if (self._allowed(wrapper) or scope.current() is not self.source or
-                not may_write(str(sql), wrapper.vendor == "postgresql")):
+                not _writes(sql, wrapper) or self._only_with and not self._only_with.apply(
+                    "a write in a scope commits independently, because its alias takes no part")):
             return execute(sql, params, many, context)
         remedy = ("use assent.django.atomic(), and include the alias in `using`"
                   if wrapper.settings_dict.get(RESOURCE) else
-                  f"set its {RESOURCE}, to None if it is to commit independently")
+                  f"write through an alias that has an {RESOURCE}, or set its {RESOURCE}, to None "
+                  "if it is to commit independently")
         raise self.source.resolve().refuse(f"a write to the database {wrapper.alias!r} would not "
                                            f"be part of the transaction: {remedy}")
 
@@ -39,3 +49,33 @@ def guard_against(unit: Any, wrapper: Any) -> None:
             isinstance(one, WriteGuard) and one.source is unit for one in wrapper.execute_wrappers):
         return
     unit.exits.append(WriteGuard(unit, wrapper, lambda _: bool(unit.integrated)).remove)
+
+
+def inherited_rules() -> Optional[Rules]:
+    """Those of the caller's scope, if that runs in another thread or has ended."""
+    rules = rules_of(scope.current() or threads.starter())
+    return None if rules is None or rules.thread is threading.current_thread() else rules
+
+
+def refuse_stray_write(sql: Any, wrapper: Any, rules: Rules) -> None:
+    """`rules`: inherited ones. The scope can still commit, as after any other error of a thread."""
+    if (rules.covers(wrapper.alias, wrapper.settings_dict) and _writes(sql, wrapper) and
+            rules.safeguards.apply("a write of a scope's thread or task commits independently")):
+        why = "has ended" if rules.thread is None else "runs in another thread"
+        raise InvalidArgument(
+            f"a write to the database {wrapper.alias!r} would not be part of its transaction, "
+            f"which {why}: write in the thread of the block, or start independent work inside "
+            "`with assent.detached():`")
+
+
+def _guard_thread(execute: Any, sql: Any, params: Any, many: bool, context: Any) -> Any:
+    wrapper = context["connection"]
+    if getattr(wrapper, "membership", None) is None and (rules := inherited_rules()):
+        refuse_stray_write(sql, wrapper, rules)
+    return execute(sql, params, many, context)
+
+
+def guard_thread(wrapper: Any) -> None:
+    """From now on, the database object refuses the writes of scopes that are not its thread's."""
+    if _guard_thread not in wrapper.execute_wrappers:
+        wrapper.execute_wrappers.insert(0, _guard_thread)  # Django pops others from the end.
