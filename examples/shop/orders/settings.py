@@ -15,6 +15,7 @@ DATABASES = {
         "ASSENT_RESOURCE": os.environ.get("ORDERS_RESOURCE", "orders"),
     },
 }
+ASSENT = {"SAFEGUARDS": True}
 
 STOCK_SERVICE = os.environ.get("STOCK_SERVICE", "http://127.0.0.1:8001")
 WEBHOOK_SECRET = os.environ["WEBHOOK_SECRET"]  # The agent signs its requests with it.
