@@ -11,16 +11,31 @@ import django
 from blocking_driver import Driver, first_field, main
 from django.conf import settings
 from django.db import close_old_connections, connections, transaction
+from django.http import HttpResponse
+from django.urls import re_path
 from json_lines import client_options, is_named, run_options
 
 _ALIASES = {"bank_pg": "default", "bank_my": "stock"}
-settings.configure(DATABASES={
-    _ALIASES[resource]: {"ENGINE": f"assent.django.backends.{backend}", "ASSENT_RESOURCE": resource,
-                         "CONN_MAX_AGE": None, "CONN_HEALTH_CHECKS": True}
-    for resource, backend in (("bank_pg", "postgresql"), ("bank_my", "mysql"))})
+_DATABASES: Any = {}
+for _resource, _backend in (("bank_pg", "postgresql"), ("bank_my", "mysql")):
+    _second = {"ENGINE": f"assent.django.backends.{_backend}", "CONN_MAX_AGE": None,
+               "CONN_HEALTH_CHECKS": True}
+    _DATABASES[_ALIASES[_resource]] = {**_second, "ASSENT_RESOURCE": _resource,
+                                       "ATOMIC_REQUESTS": True}
+    _DATABASES[f"second_{_ALIASES[_resource]}"] = _second
+settings.configure(DATABASES=_DATABASES, MIDDLEWARE=["assent.django.Middleware"],
+                   ROOT_URLCONF=__name__)
 django.setup()
 
 import assent.django  # noqa: E402  It reads the settings.
+
+
+def view(request: Any) -> Any:
+    request.META["body"]()
+    return HttpResponse()
+
+
+urlpatterns = [re_path("^ordinary", view), re_path("^declared", assent.django.distributed(view))]
 
 
 def aliases(resources: List[str]) -> Optional[List[str]]:
@@ -35,9 +50,11 @@ class DjangoDriver(Driver):
         postgresql = {"host": url.hostname, "port": url.port, "user": url.username,
                       "database": url.path[1:]}
         for alias, login in (("default", postgresql), ("stock", command["mariadb"])):
-            connections[alias].settings_dict.update(
-                HOST=login["host"], PORT=login["port"], USER=login["user"], NAME=login["database"])
+            for name in (alias, f"second_{alias}"):
+                connections[name].settings_dict.update(HOST=login["host"], PORT=login["port"],
+                                                       USER=login["user"], NAME=login["database"])
         settings.ASSENT = {name.upper(): value for name, value in client_options(command).items()}
+        settings.ASSENT["SAFEGUARDS"] = command.get("safeguards", True)
         assent.django.client.cache_clear()
         self.opened.callback(connections.close_all)
         self.client = self.opened.enter_context(assent.django.client())
@@ -48,7 +65,12 @@ class DjangoDriver(Driver):
         if not self.bodies:
             close_old_connections()
 
-    def do_transaction(self, own: List[str], **options: Any) -> None:
+    def serve_request(self, target: str) -> None:
+        from django.test import Client  # Importing it would slow the start of every driver.
+        Client().get(target, body=lambda: self.body(None, named=False))
+
+    def do_transaction(self, own: List[str], ordinary: bool = False, declared: bool = False,
+                       **options: Any) -> None:
         named, using = is_named(options), aliases(own)
         given = {name: value for name, value in run_options(**options).items()
                  if value and name != "local_first"}
@@ -58,7 +80,9 @@ class DjangoDriver(Driver):
 
         try:
             with suppress(assent.AlreadyCommitted):
-                if "retry_for" in given:
+                if ordinary:
+                    self.serve_request("/declared" if declared else "/ordinary")
+                elif "retry_for" in given:
                     assent.django.run(work, using=using, **given)
                 else:
                     with assent.django.atomic(using, **given) as tx:
@@ -87,6 +111,14 @@ class DjangoDriver(Driver):
 
     def do_bypass(self, resource: str, sql: str) -> None:
         with connections[_ALIASES[resource]].connection.cursor() as cursor:
+            cursor.execute(sql)
+
+    def do_outside(self, resource: str, sql: str) -> None:
+        with assent.detached():
+            self.thread.submit(self.do_query, resource, sql).result()
+
+    def do_second_pool(self, resource: str, sql: str) -> None:
+        with connections[f"second_{_ALIASES[resource]}"].cursor() as cursor:
             cursor.execute(sql)
 
     def do_end_locally(self, resource: str, commit: bool) -> None:

@@ -39,6 +39,9 @@ SETUPS: Dict[str, Any] = {
     "caller": ("assent.django.backends", {}, True),
     "service": ("assent.django.backends", {}, True),
     "test-mode": ("django.db.backends", {"TEST_MODE": True}, True),
+    "safeguards": ("assent.django.backends", {"SAFEGUARDS": True}, True),
+    "caller-safeguards": ("assent.django.backends", {"SAFEGUARDS": True}, True),
+    "test-mode-safeguards": ("django.db.backends", {"TEST_MODE": True, "SAFEGUARDS": True}, True),
     "released": ("django.db.backends", {}, False),
     "released-local-first": ("django.db.backends", {"LOCAL_FIRST": True}, False)}
 ERRORS = {error.__name__: error for error in (KeyError, Http404, IndexError, IntegrityError)}
@@ -47,7 +50,8 @@ Steps = List[Any]
 
 def generate(rng: random.Random, kind: str, depth: int, in_block: bool) -> Steps:
     """`kind`: "split" omits errors that are caught without a savepoint, since they mark only one
-    database. "released" also omits hooks, whose exceptions that integration only logs."""
+    database. "released" also omits hooks, whose exceptions that integration only logs. "enclosed"
+    is like "split", inside a middleware's atomic block."""
     steps: Steps = []
     for _ in range(rng.randint(1, 3)):
         step, = rng.choices(["write", "read", "block", "catch", "hook", "raise", "rollback"],
@@ -118,9 +122,15 @@ def post(target: str, steps: Steps, headers: Dict[str, str]) -> Any:
 
 
 def block(steps: Steps, is_call: bool = False) -> None:
+    """With safeguards, about half of the inner blocks are Django's own."""
     undone = True
     try:
-        with atomic():
+        with ExitStack() as stack:
+            if "safeguards" in setup and connections["default"].in_atomic_block and len(steps) % 2:
+                for alias in aliases:
+                    stack.enter_context(transaction.atomic(alias))
+            else:
+                stack.enter_context(atomic())
             play(steps)
             undone = transaction.get_rollback()
     finally:
@@ -202,6 +212,11 @@ class Early(MiddlewareMixin):  # type: ignore[misc]
         stage("before")
 
 
+def enclosing(get_response: Any) -> Any:
+    """A middleware."""
+    return transaction.atomic()(lambda request: get_response(request))
+
+
 def view(request: Any) -> Any:
     stage("view")
     return TemplateResponse(request, engines["django"].from_string("{{ stage }}"),
@@ -254,6 +269,7 @@ def start_service(stack: ExitStack, vendor: str) -> int:
 def observe(program: Dict[str, Steps]) -> Dict[str, Any]:
     Request.trace, Request.program, Request.limited = [], program, False
     early = [f"{__name__}.Early"] * ("before" in program)
+    early += [f"{__name__}.enclosing"] * ("enclosed" in program)
     with override_settings(MIDDLEWARE=[*middleware, *early, f"{__name__}.Inner"]):
         status = Client(raise_request_exception=False).post("/").status_code
     assert not any(connections[alias].in_atomic_block for alias in aliases), program
@@ -265,9 +281,14 @@ def serve(kind: str, seed: int) -> Dict[str, Any]:
     rng = random.Random(seed)
     program = {name: generate(rng, kind, 0, name == "view") for name in STAGES
                if name == "view" or rng.random() < 0.4}
-    if kind == "services":
+    if kind == "undone-calls" and seed % 2:  # A handled failure after a call is otherwise rare.
+        failing = [*[["write", "y", 0]] * rng.randint(1, 2), ["raise", "refusal"]]
+        program["view"].insert(0, ["catch", [["block", failing]]])
+    if kind in ("services", "undone-calls"):
         program = {name: with_calls(rng, steps, "x", name == "view")
                    for name, steps in program.items()}
+    if kind == "enclosed":
+        program["enclosed"] = []
     observed = observe(program)
     if setup == "plain" and Request.limited:
         observed["if_aborted"] = observe({**program, "view": [["raise", "bug"]]})
@@ -279,8 +300,8 @@ urlpatterns = [path("", view), path("call", serve_call), path("rows", serve_rows
 if __name__ == "__main__":
     setup, vendor_list, kinds, first, count = sys.argv[1:]
     backends, options, scopes = SETUPS[setup]
-    vendors = vendor_list.split(",")
-    aliases = ["default", "stock"][:1 if setup == "caller" else len(vendors)]
+    vendors, is_caller = vendor_list.split(","), setup.startswith("caller")
+    aliases = ["default", "stock"][:1 if is_caller else len(vendors)]
     middleware = [] if options is None else ["assent.django.Middleware"]
     Entry = django_setup.configure(
         __name__, ASSENT={**django_setup.servers(), **(options or {})},
@@ -288,10 +309,11 @@ if __name__ == "__main__":
         DATABASES={alias: django_setup.database(vendor, backends, ATOMIC_REQUESTS=True)
                    for alias, vendor in zip(aliases, vendors)})
     atomic = importlib.import_module("assent.django").atomic if scopes else transaction.atomic
+    if "safeguards" in setup and len(vendors) > 1:
+        urlpatterns[0] = path("", importlib.import_module("assent.django").distributed(view))
     logging.disable()
     with ExitStack() as children:
-        service_port: Optional[int] = (start_service(children, vendors[1]) if setup == "caller"
-                                       else None)
+        service_port: Optional[int] = start_service(children, vendors[1]) if is_caller else None
         take_rows()
         if setup == "service":
             run_service()

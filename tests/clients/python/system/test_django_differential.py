@@ -14,7 +14,7 @@ from assent_testkit.cluster import shared
 from entries import EntriesTest
 
 SEEDS = os.environ.get("ASSENT_TEST_SEEDS", "0,30").split(",")
-PLAIN = ("plain", "postgresql", "all,split,released,services")
+PLAIN = ("plain", "postgresql", "all,split,released,services,undone-calls,enclosed")
 
 
 @functools.cache
@@ -45,10 +45,10 @@ class Differential(EntriesTest):
     def test_backend_with_the_tables_in_two_databases(self) -> None:
         self.compare("backend", "postgresql,mysql", "split")
 
-    def compare_services(self, vendors: str) -> None:
+    def compare_services(self, vendors: str, setup: str = "caller", kind: str = "services") -> None:
         """A failed call, or a savepoint that is rolled back after a call, may abort the view."""
         kept = aborted = 0
-        for name, found in observe("caller", vendors, "services").items():
+        for name, found in observe(setup, vendors, kind).items():
             expected = dict(observe(*PLAIN)[name])
             if_aborted = expected.pop("if_aborted", None)
             if found == expected or if_aborted is None:
@@ -68,6 +68,18 @@ class Differential(EntriesTest):
 
     def test_test_mode(self) -> None:
         self.compare("test-mode", "postgresql", "all")
+
+    def test_safeguards_on_mariadb(self) -> None:
+        self.compare("safeguards", "mysql", "all,enclosed")
+
+    def test_slow_safeguards_with_the_tables_in_two_databases(self) -> None:
+        self.compare("safeguards", "mysql,postgresql", "split")
+
+    def test_safeguards_with_a_service(self) -> None:
+        self.compare_services("mysql,postgresql", "caller-safeguards", "undone-calls")
+
+    def test_slow_safeguards_in_test_mode(self) -> None:
+        self.compare("test-mode-safeguards", "mysql", "all,enclosed")
 
     def test_engine_of_django(self) -> None:
         self.compare("released", "postgresql", "released")

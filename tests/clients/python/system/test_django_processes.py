@@ -50,6 +50,14 @@ def test_backends_on_the_other_drivers() -> None:
     run("django_other_drivers.py", ASSENT_TEST_DJANGO_SUITE="django_backend_suite.py")
 
 
+def test_safeguards() -> None:
+    run("-m", "pytest", "django_safeguards_suite.py")
+
+
+def test_slow_safeguards_on_the_other_drivers() -> None:
+    run("django_other_drivers.py", ASSENT_TEST_DJANGO_SUITE="django_safeguards_suite.py")
+
+
 @unittest.skipUnless(importlib.util.find_spec("cachalot"), "only the default environment has them")
 def test_other_packages() -> None:
     run("-m", "pytest", "django_packages_suite.py")
