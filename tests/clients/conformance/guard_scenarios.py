@@ -41,10 +41,8 @@ class Guards(Scenario):
             self.end_after_caught_error("ab", "a")
             return
         reply = self.app.end()
-        if "PREPARE" in command:
-            run(observer(PG), "COMMIT PREPARED 'local'")
         self.assertEqual(kind(reply), "violated", reply)
-        self.assert_kept("" if command.startswith(("ROLLBACK", "ABORT")) else "a", "")
+        self.assert_kept("" if command == "ROLLBACK" else "a", "")
         self.delete_rows()
 
     def test_isolation_level_is_kept(self) -> None:
@@ -85,9 +83,6 @@ class Guards(Scenario):
                 self.begin_with("a")
                 for sql in (text, insert("b")):
                     self.app.attempt("query", resource=self.variant, sql=sql)
-                if self.differs("transaction_control_is_unguarded"):
-                    self.end_after_unguarded_command(text)
-                    continue
                 # A client whose guard is in the server can't know that nothing was kept.
                 error = self.app.end().get("error")
                 self.assertIn(error, ("aborted", "violated"))
@@ -101,7 +96,7 @@ class Guards(Scenario):
             self.begin_with("a")
             self.app.attempt("end_locally", resource=self.variant, commit=commit)
             self.app.attempt("query", resource=self.variant, sql=insert("b"))
-            if self.differs("transaction_control_is_unguarded"):
+            if self.differs("driver_methods_are_unguarded"):
                 self.end_after_unguarded_command("COMMIT" if commit else "ROLLBACK")
             else:
                 self.assert_aborted(self.app.end(), retryable=False)
@@ -134,7 +129,10 @@ class Guards(Scenario):
             self.delete_rows()
             self.app.begin(BOTH)
             self.app.call("spawn", resource=self.variant)
-            self.app.call("in_task", sql=insert("a"))
+            if self.differs("thread_is_refused"):
+                self.query(insert("a"))
+            else:
+                self.app.call("in_task", sql=insert("a"))
             self.app.attempt(end, value="")
             if self.differs("thread_commits_separately"):
                 self.app.call("in_task", sql=insert("b"))
@@ -206,10 +204,6 @@ class StringSyntax(Scenario):
         app.begin(BOTH)
         self.write(app, "a", BOTH)
         reply = app.attempt("query", resource=PG, sql=insert(r"O\'Brien") + "; COMMIT")
-        if self.differs("transaction_control_is_unguarded"):
-            self.assertEqual((kind(reply), kind(app.end())), ("ok", "violated"))
-            self.assertCountEqual(self.kept()[0], "aO'Brien")
-            return
         self.assertIn("error", reply)
         self.assertIn(app.end().get("error"), ("aborted", "violated"))
         self.assert_kept("", "")

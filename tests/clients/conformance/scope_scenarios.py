@@ -127,7 +127,7 @@ class OrdinaryTransactions(Scenario):
         self.app = self.driver()
 
     def begin(self, resource: str, declared: bool = False) -> None:
-        self.app.call("transaction", own=BOTH, local_first=True, ordinary=True, declared=declared)
+        self.app.begin(BOTH, local_first=True, ordinary=True, declared=declared)
         self.app.call("query", resource=resource, sql=insert("a"))
 
     def test_one_on_mariadb_sends_no_xa_statement(self) -> None:

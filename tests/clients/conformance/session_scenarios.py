@@ -27,7 +27,9 @@ class Sessions(Scenario):
             self.assertEqual(self.query(_TAG), _UNTAGGED)
 
     def test_tag_precedes_the_first_savepoint(self) -> None:
-        self.app.begin([PG])
+        # A scope whose context was read may abort at a rollback, so another database promotes it.
+        self.app.begin(BOTH, local_first=self.client.is_scope)
+        self.app.call("query", resource=MY, sql="SELECT 1")
         self.app.call("nested", resource=PG, sql=insert("a"), commit=False)
         self.assertRegex(self.query(_TAG), _TAGGED)
         self.app.finish()
