@@ -28,6 +28,9 @@ export interface ClientOptions {
     heldSessionsMax?: number;
     /** How long a join keeps such a connection before it leaves the branch to the agent. Default: 2 s. */
     holdForMs?: number;
+    /** Refuses writes that would escape a scope, and makes a framework's own transaction inside a scope a savepoint.
+     * ASSENT_SAFEGUARDS=1 turns them on too. Without them, each kind of hazard causes one process warning. */
+    safeguards?: boolean;
     /** For unit tests without a cluster: the databases commit one after another, which is not atomic. */
     testMode?: boolean;
 }

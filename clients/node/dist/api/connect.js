@@ -17,6 +17,7 @@ const tls_js_1 = require("../transport/tls.js");
 const activity_js_1 = require("../values/activity.js");
 const errors_js_1 = require("../values/errors.js");
 const options_js_1 = require("../values/options.js");
+const safeguards_js_1 = require("../values/safeguards.js");
 const time_js_1 = require("../values/time.js");
 const warnings_js_1 = require("../values/warnings.js");
 // The longest wait for one answer. Commit may take prepare_timeout and apply_wait of the coordinator: 10 s and 5 s.
@@ -24,7 +25,7 @@ const TRY_TIMEOUT_MS = 20_000;
 const CLIENT_OPTIONS = {
     coordinators: 'any', agents: 'any', tls: 'any', dates: 'any', beginForMs: 'any', commitForMs: 'any',
     executeForMs: 'any', onePhase: 'boolean', localFirst: 'boolean', promoteForMs: 'any', testMode: 'boolean',
-    heldSessionsMax: 'number', holdForMs: 'any',
+    heldSessionsMax: 'number', holdForMs: 'any', safeguards: 'boolean',
 };
 /** @internal */
 function connect(options, enlisting) {
@@ -43,6 +44,7 @@ function connect(options, enlisting) {
             return value;
         throw (0, errors_js_1.invalid)(`${name} is ${value}: pass milliseconds, such as ${byDefault}`);
     };
+    const safeguards = new safeguards_js_1.Safeguards(options.safeguards ?? false);
     (0, tls_js_1.checkTls)(tls);
     // With other coordinators, the variables may be those of assentctl for another cluster.
     const inherited = nodes || tls !== undefined ? undefined : (0, tls_js_1.tlsFromEnvironment)();
@@ -68,6 +70,7 @@ function connect(options, enlisting) {
         dates,
         onePhase: options.onePhase,
         localFirst: options.localFirst ?? false,
+        safeguards,
         testMode,
         needsCluster: (what) => {
             if (!testMode)

@@ -6,6 +6,7 @@ import type { NewerCalls } from '../transport/newer-calls.js';
 import type { Reports } from '../transport/reports.js';
 import type { Activity } from '../values/activity.js';
 import type { DateForm } from '../values/dates.js';
+import type { Safeguards } from '../values/safeguards.js';
 import type { MakeGuard } from './guards/guard.js';
 import type { PoolOf } from './pool.js';
 /** The sessions that joins keep until the decision. */
@@ -40,6 +41,7 @@ export interface Links extends Enlisting {
     readonly dates: DateForm;
     readonly onePhase: boolean | undefined;
     readonly localFirst: boolean;
+    readonly safeguards: Safeguards;
     readonly testMode: boolean;
     /** Throws in the test mode. */
     needsCluster(what: string): void;

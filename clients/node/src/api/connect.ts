@@ -15,6 +15,7 @@ import {Activity} from '../values/activity.js';
 import type {DateForm} from '../values/dates.js';
 import {AssentError, invalid} from '../values/errors.js';
 import {checkOptions, type OptionTypes} from '../values/options.js';
+import {Safeguards} from '../values/safeguards.js';
 import {Deadline} from '../values/time.js';
 import {warn} from '../values/warnings.js';
 
@@ -45,6 +46,9 @@ export interface ClientOptions {
   heldSessionsMax?: number;
   /** How long a join keeps such a connection before it leaves the branch to the agent. Default: 2 s. */
   holdForMs?: number;
+  /** Refuses writes that would escape a scope, and makes a framework's own transaction inside a scope a savepoint.
+   * ASSENT_SAFEGUARDS=1 turns them on too. Without them, each kind of hazard causes one process warning. */
+  safeguards?: boolean;
   /** For unit tests without a cluster: the databases commit one after another, which is not atomic. */
   testMode?: boolean;
 }
@@ -55,7 +59,7 @@ const TRY_TIMEOUT_MS = 20_000;
 const CLIENT_OPTIONS: OptionTypes<ClientOptions> = {
   coordinators: 'any', agents: 'any', tls: 'any', dates: 'any', beginForMs: 'any', commitForMs: 'any',
   executeForMs: 'any', onePhase: 'boolean', localFirst: 'boolean', promoteForMs: 'any', testMode: 'boolean',
-  heldSessionsMax: 'number', holdForMs: 'any',
+  heldSessionsMax: 'number', holdForMs: 'any', safeguards: 'boolean',
 };
 
 /** @internal */
@@ -74,6 +78,7 @@ export function connect(options: ClientOptions, enlisting: Enlisting): Links {
     if (value >= 0 && Number.isFinite(value)) return value;
     throw invalid(`${name} is ${value}: pass milliseconds, such as ${byDefault}`);
   };
+  const safeguards = new Safeguards(options.safeguards ?? false);
   checkTls(tls);
   // With other coordinators, the variables may be those of assentctl for another cluster.
   const inherited = nodes || tls !== undefined ? undefined : tlsFromEnvironment();
@@ -101,6 +106,7 @@ export function connect(options: ClientOptions, enlisting: Enlisting): Links {
     dates,
     onePhase: options.onePhase,
     localFirst: options.localFirst ?? false,
+    safeguards,
     testMode,
     needsCluster: (what) => {
       if (!testMode) return;

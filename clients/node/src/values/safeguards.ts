@@ -1,0 +1,24 @@
+// The setting for the rules that could change a program of 0.4.0 (docs/internals/clients.md 12).
+import {invalid} from './errors.js';
+import {warn} from './warnings.js';
+
+const VARIABLE = 'ASSENT_SAFEGUARDS';
+
+export class Safeguards {
+  readonly on: boolean;
+  readonly #warned = new Set<string>();
+
+  constructor(option: boolean) {
+    const value = process.env[VARIABLE]?.trim() ?? '';
+    if (!/^(0|1|true|false|)$/i.test(value)) throw invalid(`${VARIABLE} is ${JSON.stringify(value)}: set it to 1 or 0`);
+    this.on = option || /^(1|true)$/i.test(value);
+  }
+
+  /** Whether the rule against this hazard applies. If not, it warns of the hazard once, so the text must not vary. */
+  apply(hazard: string): boolean {
+    if (this.on || this.#warned.has(hazard)) return this.on;
+    this.#warned.add(hazard);
+    warn(`${hazard}. To prevent this, set the client's option safeguards or ${VARIABLE}=1`);
+    return false;
+  }
+}
