@@ -15,9 +15,10 @@ export declare class Client extends CoreClient {
         clientKey: string;
     }): Promise<T | undefined>;
     scope<Of extends Sources, T>(sources: Of, work: ScopeWork<Of, T>, options?: ScopeOptions<Of>): Promise<T>;
-    /** Prepares a pool of pg, mysql2 or mariadb for `scope`, if a framework hides it: Prisma, Kysely and MikroORM do.
-     * Outside a scope the pool works as before. Returns `pool`. */
-    manage<Pool extends object>(pool: Pool): Pool;
+    /** Prepares a source for `scope`, so that the safeguards see its transactions from the start. Prisma, Kysely and
+     * MikroORM hide their pool of pg, mysql2 or mariadb: pass that too. Outside a scope the source works as before.
+     * Returns `source`. */
+    manage<Source extends object>(source: Source): Source;
     /** Makes a pool of pg or mysql2, or an instance of Knex, Drizzle, TypeORM or Sequelize, take part in every
      * transaction and join of this client that uses it. For Kysely, pass the dialect's pool. Returns `source`.
      *

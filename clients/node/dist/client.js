@@ -8,8 +8,8 @@ const attach_js_1 = require("./compat/attach.js");
 const checkouts_js_1 = require("./compat/checkouts.js");
 const sources_js_1 = require("./compat/sources.js");
 const middleware_js_1 = require("./integrations/http/middleware.js");
-const sources_js_2 = require("./integrations/pools/sources.js");
 const frameworks_js_1 = require("./integrations/scopes/frameworks.js");
+const managed_sources_js_1 = require("./integrations/scopes/managed-sources.js");
 const scope_js_1 = require("./integrations/scopes/scope.js");
 const errors_js_1 = require("./values/errors.js");
 const options_js_1 = require("./values/options.js");
@@ -24,17 +24,21 @@ class Client extends client_js_1.CoreClient {
         (0, options_js_1.checkNoMore)('client.scope(sources, work, options)', extra);
         return await (0, scope_js_1.runScope)(this.#links, (...args) => this.attempt(...args), sources, work, options);
     }
-    /** Prepares a pool of pg, mysql2 or mariadb for `scope`, if a framework hides it: Prisma, Kysely and MikroORM do.
-     * Outside a scope the pool works as before. Returns `pool`. */
-    manage(pool) {
-        (0, frameworks_js_1.refusePostgresJs)('manage', pool);
+    /** Prepares a source for `scope`, so that the safeguards see its transactions from the start. Prisma, Kysely and
+     * MikroORM hide their pool of pg, mysql2 or mariadb: pass that too. Outside a scope the source works as before.
+     * Returns `source`. */
+    manage(source) {
+        (0, frameworks_js_1.refusePostgresJs)('manage', source);
+        const framework = (0, frameworks_js_1.recognize)(source, false);
+        const shared = framework && (0, managed_sources_js_1.manageSource)(this.#links, source, framework);
         if (this.#links.testMode)
-            return pool;
-        const shared = (0, sources_js_2.manage)(pool);
-        if (!shared)
-            throw (0, errors_js_1.invalid)('manage: pass a pool of pg, mysql2 or mariadb');
-        (0, sources_js_1.patchSource)(pool, shared); // It may be a Drizzle instance whose pool is attached.
-        return pool;
+            return source;
+        if (!framework || (!shared && framework.kind === 'drizzle')) {
+            throw (0, errors_js_1.invalid)('manage: pass a source of client.scope, or a pool of pg, mysql2 or mariadb');
+        }
+        if (shared)
+            (0, sources_js_1.patchSource)(source, shared); // It may be a Drizzle instance whose pool is attached.
+        return source;
     }
     /** Makes a pool of pg or mysql2, or an instance of Knex, Drizzle, TypeORM or Sequelize, take part in every
      * transaction and join of this client that uses it. For Kysely, pass the dialect's pool. Returns `source`.

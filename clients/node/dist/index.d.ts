@@ -21,7 +21,7 @@ export type { BatchOptions, ResourceStatement } from './api/batch.js';
 export type { EnlistOptions } from './branch/pool.js';
 export type { Middleware, MiddlewareOptions } from './integrations/http/middleware.js';
 export type { ScopeOptions, Sources, Transactions } from './integrations/scopes/scope.js';
-export type { NestAdapter, NestAdapterOptions } from './integrations/scopes/nest.js';
+export type { NestAdapter, NestAdapterOptions, NestTransactionOptions } from './integrations/scopes/nest.js';
 export type { TransactionOf } from './integrations/scopes/frameworks.js';
 export type { JoinOptions } from './api/join.js';
 export type { LockOptions, NamedLock } from './transaction/locks.js';

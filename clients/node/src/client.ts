@@ -7,8 +7,8 @@ import {attach} from './compat/attach.js';
 import {guardCheckouts} from './compat/checkouts.js';
 import {patchedPoolOf, patchSource} from './compat/sources.js';
 import {middleware, type Middleware, type MiddlewareOptions} from './integrations/http/middleware.js';
-import {manage} from './integrations/pools/sources.js';
-import {refusePostgresJs} from './integrations/scopes/frameworks.js';
+import {recognize, refusePostgresJs} from './integrations/scopes/frameworks.js';
+import {manageSource} from './integrations/scopes/managed-sources.js';
 import {runScope, type ScopeOptions, type ScopeWork, type Sources} from './integrations/scopes/scope.js';
 import {invalid} from './values/errors.js';
 import {checkNoMore} from './values/options.js';
@@ -36,15 +36,19 @@ export class Client extends CoreClient {
     return await runScope(this.#links, (...args) => this.attempt(...args), sources, work, options);
   }
 
-  /** Prepares a pool of pg, mysql2 or mariadb for `scope`, if a framework hides it: Prisma, Kysely and MikroORM do.
-   * Outside a scope the pool works as before. Returns `pool`. */
-  manage<Pool extends object>(pool: Pool): Pool {
-    refusePostgresJs('manage', pool);
-    if (this.#links.testMode) return pool;
-    const shared = manage(pool);
-    if (!shared) throw invalid('manage: pass a pool of pg, mysql2 or mariadb');
-    patchSource(pool, shared);  // It may be a Drizzle instance whose pool is attached.
-    return pool;
+  /** Prepares a source for `scope`, so that the safeguards see its transactions from the start. Prisma, Kysely and
+   * MikroORM hide their pool of pg, mysql2 or mariadb: pass that too. Outside a scope the source works as before.
+   * Returns `source`. */
+  manage<Source extends object>(source: Source): Source {
+    refusePostgresJs('manage', source);
+    const framework = recognize(source, false);
+    const shared = framework && manageSource(this.#links, source, framework);
+    if (this.#links.testMode) return source;
+    if (!framework || (!shared && framework.kind === 'drizzle')) {
+      throw invalid('manage: pass a source of client.scope, or a pool of pg, mysql2 or mariadb');
+    }
+    if (shared) patchSource(source, shared);  // It may be a Drizzle instance whose pool is attached.
+    return source;
   }
 
   /** Makes a pool of pg or mysql2, or an instance of Knex, Drizzle, TypeORM or Sequelize, take part in every

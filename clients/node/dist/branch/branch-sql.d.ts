@@ -6,6 +6,8 @@ export interface Registered {
     readonly kind: string;
     /** MariaDB and MySQL: the XA name of a transaction that has begun as a local one. */
     readonly localName?: string;
+    /** MariaDB and MySQL: a local transaction with the framework's own statements, which cannot be promoted. */
+    readonly plain?: boolean;
     /** Default: APP. */
     readonly finisher?: Finisher;
     readonly statements?: BranchStatements | undefined;

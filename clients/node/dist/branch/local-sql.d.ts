@@ -6,6 +6,13 @@ export declare const isInterruption: (error: unknown) => boolean;
 export declare function checkResourceName(resource: string): void;
 /** Describes a new local transaction in the form of a branch, with an empty gid. */
 export declare function localTransaction(resource: string, family: Driver['family']): Registered;
+/** The statements with which a framework begins and ends its transaction on MariaDB or MySQL. */
+export declare class FrameworkStatements {
+    #private;
+    /** Describes the transaction in the form of a branch. It reflects later calls of `note`. */
+    get registered(): Registered;
+    note(kind: 'set-transaction' | 'begin' | 'commit' | 'rollback', sql: string): void;
+}
 /** MariaDB runs a compound statement in one round trip, and stops at its first error. MySQL has none. */
 export declare const asCompound: (statements: readonly string[]) => string[];
 /** Replaces each "{}" in the texts of `value`. */

@@ -1,6 +1,6 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
-exports.asCompound = exports.isInterruption = void 0;
+exports.asCompound = exports.FrameworkStatements = exports.isInterruption = void 0;
 exports.checkResourceName = checkResourceName;
 exports.localTransaction = localTransaction;
 exports.fillIn = fillIn;
@@ -58,6 +58,23 @@ function localTransaction(resource, family) {
             steps: { ...NO_STEPS, tiedToSession: true, commit: [xaEnd(xid, localName), xaCommit(xid)] },
         } };
 }
+/** The statements with which a framework begins and ends its transaction on MariaDB or MySQL. */
+class FrameworkStatements {
+    #begin = ['BEGIN'];
+    #commit = ['COMMIT'];
+    #abandon = ['ROLLBACK'];
+    /** Describes the transaction in the form of a branch. It reflects later calls of `note`. */
+    get registered() {
+        return { gid: '', kind: 'mysql', plain: true, statements: { ...NO_STATEMENTS, begin: this.#begin, abandon: this.#abandon, steps: { ...NO_STEPS, commit: this.#commit } } };
+    }
+    note(kind, sql) {
+        if (kind === 'set-transaction')
+            this.#begin.splice(-1, 0, sql);
+        else
+            ({ begin: this.#begin, commit: this.#commit, rollback: this.#abandon })[kind].splice(-1, 1, sql);
+    }
+}
+exports.FrameworkStatements = FrameworkStatements;
 /** MariaDB runs a compound statement in one round trip, and stops at its first error. MySQL has none. */
 const asCompound = (statements) => [`BEGIN NOT ATOMIC ${statements.join('; ')}; END`];
 exports.asCompound = asCompound;

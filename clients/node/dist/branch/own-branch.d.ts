@@ -7,6 +7,7 @@ import { type Registered } from './branch-sql.js';
 import { type Held } from './connections.js';
 import type { Guard, MakeGuard } from './guards/guard.js';
 import { type Modes } from './guards/sql.js';
+import { type FrameworkStatements } from './local-sql.js';
 import { OwnVote } from './own-vote.js';
 import type { SharedState } from './shared-state.js';
 type Stage = 'registered' | 'working' | 'prepared' | 'unclear' | 'over';
@@ -45,6 +46,8 @@ export declare class OwnBranch {
     run(sql: string, signal?: Signal): Promise<unknown>;
     /** Only before the first statement. */
     setModes(modes: Modes): void;
+    /** Only before the first statement, and only as long as the transaction is local. */
+    useInsteadOfXa(statements: FrameworkStatements): void;
     /** Makes the local transaction a branch. `register` may read the session's id. */
     promote(register: () => Promise<Registered | undefined>): Promise<void>;
     /** Sends the database's own COMMIT. The session then holds no transaction, or is closed. */

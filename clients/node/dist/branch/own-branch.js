@@ -88,6 +88,8 @@ class OwnBranch {
         this.modes = this.native || modes.readOnly ? modes : { ...modes, readOnly: undefined };
         this.isolation = (0, sql_js_1.isolationIn)(modes.isolation ?? this.held.pool?.isolation ?? '');
     }
+    /** Only before the first statement, and only as long as the transaction is local. */
+    useInsteadOfXa(statements) { this.#adopt(statements.registered); }
     #adopt(branch) {
         this.branch = branch;
         this.#sql = new branch_sql_js_1.BranchSql(branch, this.held.driver.family);
@@ -133,13 +135,14 @@ class OwnBranch {
     /** Sends the database's own COMMIT. The session then holds no transaction, or is closed. */
     async commitLocally() {
         const { driver } = this.held;
+        const xa = !this.postgres && !this.branch.plain;
         let { commit } = this.#sql.steps;
         let sent = false;
         this.stage = 'over';
         try {
             if (driver.hasFailed?.())
                 throw new Error('an earlier statement has failed');
-            if (!this.postgres && await (0, session_js_1.leadsToMariadb)(driver, (sql) => this.run(sql)))
+            if (xa && await (0, session_js_1.leadsToMariadb)(driver, (sql) => this.run(sql)))
                 commit = (0, local_sql_js_1.asCompound)(commit);
             for (const sql of commit) {
                 sent = sql === commit.at(-1);
@@ -154,10 +157,12 @@ class OwnBranch {
             if (!rejected)
                 await this.#giveUp();
             // XA ROLLBACK succeeds only for a transaction that still exists, but a crash can undo it after XA PREPARE.
-            return sent && !rejected && (this.postgres || this.#stuck || (0, local_sql_js_1.isInterruption)(error)) ? 'UNKNOWN' : 'ABORTED';
+            return sent && !rejected && (!xa || this.#stuck || (0, local_sql_js_1.isInterruption)(error)) ? 'UNKNOWN' : 'ABORTED';
         }
     }
     async setIsolation(level) {
+        if (this.branch.plain)
+            throw (0, errors_js_1.invalid)(`${this.resource}: set the isolation level in the transaction's options`);
         this.isolation = level;
         // An XA transaction cannot change its level. This one is empty, so it is started again.
         await this.#runAll(this.postgres ? [`SET TRANSACTION ISOLATION LEVEL ${level}`] :
@@ -222,7 +227,7 @@ class OwnBranch {
         return this.#lastStep = this.#lastStep.then(() => this.stage === 'working' ? step() : undefined);
     }
     #beginStatements() {
-        return this.#sql.begin({ ...this.modes, isolation: this.isolation });
+        return this.branch.plain ? this.#sql.given.begin : this.#sql.begin({ ...this.modes, isolation: this.isolation });
     }
     /** From now on, statements on the connection go to the guard. */
     admit() {

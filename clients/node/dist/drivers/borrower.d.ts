@@ -39,12 +39,13 @@ export declare const CLOSED = "the application closed the connection before the 
 export declare const KNEX_TIMEOUT = "a statement timed out in Knex, and could still have taken effect";
 /** The connections that are enlisted, each with the recipient of calls that are made directly on it. */
 export declare const enlisted: WeakMap<object, Recipient>;
-/** Connections that an attached pool has lent outside a transaction, each with the check against use inside one. */
-export declare const lentOutside: WeakMap<object, () => Recipient | undefined>;
+/** Connections that an attached or managed pool has lent outside a transaction, each with the check against use inside
+ * one. */
+export declare const lentOutside: WeakMap<object, (sql: string | undefined) => Recipient | undefined>;
 type Caller = Recipient | 'unguarded' | undefined;
 /** Attributes the driver calls that `work` makes synchronously. */
 export declare function callAs<T>(who: Caller, work: () => T): T;
 /** Undefined: the call belongs to no transaction. The scope has priority over the connection's current transaction,
- * so that late work cannot reach the next one. */
-export declare function recipientFor(connection: object): Recipient | undefined;
+ * so that late work cannot reach the next one. `sql` is unset if the call runs no statement. */
+export declare function recipientFor(connection: object, sql?: string): Recipient | undefined;
 export {};

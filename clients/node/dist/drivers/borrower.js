@@ -16,7 +16,8 @@ exports.CLOSED = 'the application closed the connection before the transaction e
 exports.KNEX_TIMEOUT = 'a statement timed out in Knex, and could still have taken effect';
 /** The connections that are enlisted, each with the recipient of calls that are made directly on it. */
 exports.enlisted = new WeakMap();
-/** Connections that an attached pool has lent outside a transaction, each with the check against use inside one. */
+/** Connections that an attached or managed pool has lent outside a transaction, each with the check against use inside
+ * one. */
 exports.lentOutside = new WeakMap();
 let caller;
 /** Attributes the driver calls that `work` makes synchronously. */
@@ -31,10 +32,10 @@ function callAs(who, work) {
     }
 }
 /** Undefined: the call belongs to no transaction. The scope has priority over the connection's current transaction,
- * so that late work cannot reach the next one. */
-function recipientFor(connection) {
+ * so that late work cannot reach the next one. `sql` is unset if the call runs no statement. */
+function recipientFor(connection, sql) {
     if (caller)
         return caller === 'unguarded' ? undefined : caller;
     return (0, scope_js_1.findScope)((one) => one.recipients.has(connection))?.enlistments.recipients.get(connection) ??
-        exports.enlisted.get(connection) ?? exports.lentOutside.get(connection)?.();
+        exports.enlisted.get(connection) ?? exports.lentOutside.get(connection)?.(sql);
 }

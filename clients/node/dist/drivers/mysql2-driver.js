@@ -57,7 +57,7 @@ function mysql2Driver(connection) {
     (0, patch_js_1.patch)(connection, 'addCommand', (original, args) => {
         ++commands;
         const command = new library_internals_js_1.Mysql2Command(args[0]);
-        const recipient = (0, borrower_js_1.recipientFor)(connection);
+        const recipient = (0, borrower_js_1.recipientFor)(connection, typeof command.sql === 'string' ? command.sql : undefined);
         return (0, borrower_js_1.callAs)(undefined, () => {
             if (!recipient || command.closes)
                 return original(command.emitter);

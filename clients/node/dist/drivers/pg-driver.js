@@ -49,10 +49,14 @@ function snapshot(config) {
     // Making an object a prototype is slow, and a plain one has nothing more to offer.
     return Object.getPrototypeOf(config) === Object.prototype ? copy : Object.setPrototypeOf(copy, config);
 }
-function submit(client, recipient, send, [config, ...rest]) {
-    const query = (typeof config === 'string' ? { text: config } : config ?? {});
+const toQuery = (config) => (typeof config === 'string' ? { text: config } : config ?? {});
+function sqlOf(client, query) {
     const text = query.text ?? (0, library_internals_js_1.cursorTextOf)(query) ?? client.textOf(query.name ?? '');
-    const sql = typeof text === 'string' ? text : '';
+    return typeof text === 'string' ? text : '';
+}
+function submit(client, recipient, send, [config, ...rest]) {
+    const query = toQuery(config);
+    const sql = sqlOf(client, query);
     const callback = rest.find((argument) => typeof argument === 'function') ?? query.callback;
     if ((0, patch_js_1.can)(query, 'submit')) {
         query.callback ??= callback;
@@ -113,7 +117,7 @@ function pgDriver(client) {
     const intercept = () => {
         (0, patch_js_1.patch)(client, 'query', (original, args) => {
             ++intercepted;
-            const recipient = (0, borrower_js_1.recipientFor)(client);
+            const recipient = (0, borrower_js_1.recipientFor)(client, sqlOf(internals, toQuery(args[0])));
             return (0, borrower_js_1.callAs)(undefined, () => recipient ? submit(internals, recipient, original, args) : original(...args));
         });
     };

@@ -1,20 +1,26 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
+exports.sqlIn = sqlIn;
 exports.mariadbDriver = mariadbDriver;
 exports.customDriver = customDriver;
 // Intercepts connections whose methods take SQL and return promises: those of the package mariadb, and OwnConnection.
 const errors_js_1 = require("../values/errors.js");
 const patch_js_1 = require("../values/patch.js");
 const borrower_js_1 = require("./borrower.js");
+/** The SQL of a call's first argument, which is a string or an object of options. */
+function sqlIn(first) {
+    const text = first?.sql ?? first;
+    return typeof text === 'string' ? text : undefined;
+}
 function intercept(connection, method, fixedSql) {
     (0, patch_js_1.patch)(connection, method, (original, args) => {
-        const recipient = (0, borrower_js_1.recipientFor)(connection);
+        const sql = fixedSql ?? sqlIn(args[0]) ?? '';
+        const recipient = (0, borrower_js_1.recipientFor)(connection, sql);
         if (!recipient)
             return original(...args);
         const { promise, resolve, reject } = (0, patch_js_1.deferred)();
-        const text = fixedSql ?? args[0]?.sql ?? args[0];
         recipient.submit({
-            sql: typeof text === 'string' ? text : '',
+            sql,
             start: (done) => {
                 Promise.resolve((0, borrower_js_1.callAs)('unguarded', () => original(...args))).then((result) => {
                     done();
@@ -38,7 +44,7 @@ function mariadbDriver(connection) {
     }
     for (const method of ['queryStream', 'prepare', 'importFile', 'reset', 'changeUser']) {
         (0, patch_js_1.patch)(connection, method, (original, args) => {
-            const recipient = (0, borrower_js_1.recipientFor)(connection);
+            const recipient = (0, borrower_js_1.recipientFor)(connection, sqlIn(args[0]) ?? method);
             if (!recipient)
                 return original(...args);
             const error = (0, errors_js_1.invalid)(`${method}() of this driver cannot be guarded in a transaction: use query() or execute()`);

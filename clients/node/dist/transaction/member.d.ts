@@ -6,7 +6,12 @@ import type { Enlistments } from './enlistments.js';
 /** The stage of the callback that the framework calls inside its transaction. `dropped`: the framework got no
  * connection, and the scope runs without it. */
 export type Stage = 'opening' | 'running' | 'returned' | 'threw' | 'dropped';
-export declare class Member {
+/** What the asynchronous context knows of a member. In the test mode, the pool lends as usual. */
+export interface Opening {
+    readonly stage: Stage;
+    lend?(pool: Pool): Promise<object> | undefined;
+}
+export declare class Member implements Opening {
     #private;
     readonly resource: string;
     readonly enlistments: Enlistments;

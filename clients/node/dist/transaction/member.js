@@ -6,6 +6,7 @@ exports.send = send;
 // BEGIN takes effect with the first statement, and its COMMIT returns when the outcome of the scope is known.
 const connections_js_1 = require("../branch/connections.js");
 const sql_js_1 = require("../branch/guards/sql.js");
+const local_sql_js_1 = require("../branch/local-sql.js");
 const handle_js_1 = require("../drivers/handle.js");
 const errors_js_1 = require("../values/errors.js");
 const patch_js_1 = require("../values/patch.js");
@@ -22,6 +23,7 @@ class Member {
     modes = {};
     /** The framework's COMMIT or ROLLBACK has returned. */
     over = false;
+    #statements = new local_sql_js_1.FrameworkStatements();
     #lending = false;
     #savepoints;
     #committing = (0, patch_js_1.deferred)();
@@ -105,9 +107,12 @@ class Member {
         }
         else if (kind === 'begin' || kind === 'set-transaction') {
             this.noteModes(operation.sql, postgres);
+            this.#statements.note(kind, operation.sql);
             if (kind === 'begin') {
                 this.#savepoints = this.enlistments.addMember(this.resource, held, this.modes);
                 this.branch = this.#savepoints.branch;
+                if (!postgres && this.enlistments.promotion?.ordinary)
+                    this.branch.useInsteadOfXa(this.#statements);
             }
             (0, exports.succeed)(operation);
         }
@@ -120,15 +125,18 @@ class Member {
         const { guard, postgres } = branch;
         const kind = operation.kind ?? (0, sql_js_1.classifyUnshared)(operation.sql, postgres);
         if (kind === 'commit' && this.stage === 'returned') {
+            this.#statements.note(kind, operation.sql);
             this.commit(operation);
         }
         else if (kind === 'rollback' && !(this.stage === 'running' && guard.inLocalTransaction)) {
+            this.#statements.note(kind, operation.sql);
             this.#rollBack(operation, branch);
         }
         else if (this.over && keptForHooks && !branch.held.closed) {
             send(operation);
         }
         else if (kind === 'set-transaction' && !guard.used) {
+            this.#statements.note(kind, operation.sql);
             branch.setModes(this.noteModes(operation.sql, postgres));
             (0, exports.succeed)(operation);
         }

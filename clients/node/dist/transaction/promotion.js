@@ -10,6 +10,9 @@ const begin_calls_js_1 = require("./begin-calls.js");
 const begin_plan_js_1 = require("./begin-plan.js");
 /** The clients in which a promotion is waiting for a leader that an earlier one did not find. */
 const probing = new WeakSet();
+const undeclared = () => (0, errors_js_1.invalid)('this transaction has begun on MariaDB or MySQL as an ordinary one, ' +
+    'so it cannot use a second database, call a service or take a named lock: declare the outermost one as ' +
+    'distributed, with @Transactional({distributed: true})');
 class PromotionPlan extends begin_plan_js_1.BeginPlan {
     first;
     constructor(links, options, first) {
@@ -30,12 +33,29 @@ class Promotion {
     options;
     /** The gtrid may be revealed. */
     done = false;
+    #ordinary = false;
     #first;
+    #firstInTest;
     #running;
     constructor(state, links, options) {
         this.state = state;
         this.links = links;
         this.options = options;
+    }
+    /** It is a framework's ordinary transaction, which does not use XA while it is local. */
+    get ordinary() { return this.#ordinary; }
+    markOrdinary() { this.#ordinary = true; }
+    /** For the test mode: returns the error that this statement of a scope would get in production. */
+    noteTestStatement(driver, ofOutermostScope) {
+        const first = this.#firstInTest ??=
+            { driver, plain: this.#ordinary && !this.done && ofOutermostScope && driver.family === 'mysql' };
+        return first.plain && first.driver !== driver ? undeclared() : undefined;
+    }
+    /** The test mode has no global transactions. */
+    pretend() {
+        if (this.#firstInTest?.plain)
+            throw undeclared();
+        this.done = true;
     }
     /** Called before the first statement on a connection. False: that statement needs the promotion. */
     keepsLocal(branch) {
@@ -57,6 +77,8 @@ class Promotion {
         const first = this.#first;
         this.links.needsCluster('a global transaction');
         state.checkTakesWork();
+        if (first?.branch.plain && !first.modes.readOnly)
+            throw undeclared();
         if (first && !first.modes.readOnly)
             await first.promote(() => this.#begin(first));
         else

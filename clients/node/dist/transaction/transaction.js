@@ -62,8 +62,8 @@ class Transaction {
      * so by itself. If it fails, the transaction can only roll back. */
     promote() {
         return this.#operations.run('tx.promote', async () => {
-            if (this.#links.testMode && this.#promotion)
-                this.#promotion.done = true;
+            if (this.#links.testMode)
+                this.#promotion?.pretend();
             else
                 await this.#promotion?.run();
         });

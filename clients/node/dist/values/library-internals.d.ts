@@ -79,6 +79,8 @@ export declare const statementOn: (statement: object, connection: object) => unk
 /** Members that derive a promise wrapper from their receiver. */
 export declare const makesPromiseWrapper: (name: string) => boolean;
 export declare const hasLeftPool: (connection: object) => boolean;
+/** The number of connections that a pool of mysql2's callback API has lent. */
+export declare function mysql2Checkouts(pool: object): number;
 /** A pool of mysql2's callback API, or a namespace of its pool cluster. */
 export declare const takesCallbacks: (pool: object) => boolean;
 /** Whether the connection is from the package mysql, which has no promises. */

@@ -5,6 +5,7 @@ exports.checkSupported = checkSupported;
 exports.editTlsOptions = editTlsOptions;
 exports.wrapReplies = wrapReplies;
 exports.wrapCursor = wrapCursor;
+exports.mysql2Checkouts = mysql2Checkouts;
 exports.isPrismaQuery = isPrismaQuery;
 exports.commitHooksOf = commitHooksOf;
 const errors_js_1 = require("./errors.js");
@@ -138,6 +139,11 @@ const makesPromiseWrapper = (name) => /^_?promise$/i.test(name);
 exports.makesPromiseWrapper = makesPromiseWrapper;
 const hasLeftPool = (connection) => connection._pool === null;
 exports.hasLeftPool = hasLeftPool;
+/** The number of connections that a pool of mysql2's callback API has lent. */
+function mysql2Checkouts(pool) {
+    const { _allConnections: all, _freeConnections: free } = pool;
+    return (all?.length ?? 0) - (free?.length ?? 0);
+}
 /** A pool of mysql2's callback API, or a namespace of its pool cluster. */
 const takesCallbacks = (pool) => (0, patch_js_1.can)(pool, 'promise') || '_cluster' in pool;
 exports.takesCallbacks = takesCallbacks;

@@ -3,7 +3,7 @@ export type Callback = (error: unknown, ...results: unknown[]) => void;
 export declare const ignore: () => void;
 export declare const can: (object: unknown, ...methods: string[]) => boolean;
 /** Replaces a method of this one object. `original` is bound to the receiver of the call. */
-export declare function patch(object: object, name: string, replacement: (original: Method, args: unknown[]) => unknown): void;
+export declare function patch(object: object, name: string, replacement: (original: Method, args: unknown[], receiver: object) => unknown): void;
 /** Calls back outside the promise chain, so that an exception of the callback is uncaught, as with the driver. */
 export declare function callBack(results: Promise<unknown[]>, callback: Callback, ...onError: unknown[]): void;
 export declare function deferred<T>(): {

@@ -16,7 +16,9 @@ function patch(object, name, replacement) {
     const original = methods[name];
     if (!original)
         return;
-    methods[name] = function (...args) { return replacement(original.bind(this ?? object), args); };
+    methods[name] = function (...args) {
+        return replacement(original.bind(this ?? object), args, this ?? object);
+    };
 }
 /** Calls back outside the promise chain, so that an exception of the callback is uncaught, as with the driver. */
 function callBack(results, callback, ...onError) {

@@ -13,12 +13,15 @@ export interface Scope<Owner extends ScopeOwner = ScopeOwner> {
     readonly parent: Scope | undefined;
     /** Outermost first. */
     readonly localCalls: readonly LocalCall[];
-    /** The member of `client.scope` whose framework is checking out its connection. */
+    /** The innermost member of `client.scope`. Its framework may still be checking out its connection. */
     readonly opening?: object;
     /** The innermost nested scope. */
     readonly level?: object;
-    /** By source: the transaction objects of the enclosing calls of `client.scope`. */
-    readonly objects?: ReadonlyMap<object, object>;
+    /** By source: its resource and its transaction object in the enclosing calls of `client.scope`. */
+    readonly objects?: ReadonlyMap<object, {
+        readonly resource: string;
+        readonly transaction: object;
+    }>;
     /** The pools that had no connection for these calls. Each function reports a use, and returns the error. */
     readonly unavailable?: ReadonlyMap<object, () => unknown>;
 }
@@ -33,6 +36,11 @@ export interface Task {
 }
 export declare const currentScope: () => Scope | undefined;
 export declare const currentTask: () => Task | undefined;
+/** The mark of a plain transaction of a framework or a driver. A task, a scope and `outside` begin without one. */
+export declare const currentMark: () => object | undefined;
+export declare const withMark: <T>(mark: object, work: () => T) => T;
+/** Marks the rest of the running code, and whatever that starts or awaits. */
+export declare function setMark(mark: object): void;
 export declare const inTask: <T>(task: Task, work: () => T) => T;
 export declare const inScope: <T>(tx: Scope["tx"], enlistments: ScopeOwner, work: () => T) => T;
 export declare function inLocalCall<T>(work: () => T): T;

@@ -1,18 +1,26 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
-exports.outside = exports.unscoped = exports.nestedTransaction = exports.inScope = exports.inTask = exports.currentTask = exports.currentScope = void 0;
+exports.outside = exports.unscoped = exports.nestedTransaction = exports.inScope = exports.inTask = exports.withMark = exports.currentMark = exports.currentTask = exports.currentScope = void 0;
+exports.setMark = setMark;
 exports.inLocalCall = inLocalCall;
 exports.within = within;
 exports.findScope = findScope;
 // Tracks the transaction that the running code belongs to, across promises, timers and callbacks.
 const node_async_hooks_1 = require("node:async_hooks");
 const errors_js_1 = require("./errors.js");
-// One storage for both, because each storage slows every promise.
+// One storage for all, because each storage slows every promise.
 const storage = new node_async_hooks_1.AsyncLocalStorage();
 const currentScope = () => storage.getStore()?.scope;
 exports.currentScope = currentScope;
 const currentTask = () => storage.getStore()?.task;
 exports.currentTask = currentTask;
+/** The mark of a plain transaction of a framework or a driver. A task, a scope and `outside` begin without one. */
+const currentMark = () => storage.getStore()?.mark;
+exports.currentMark = currentMark;
+const withMark = (mark, work) => storage.run({ ...storage.getStore(), mark }, work);
+exports.withMark = withMark;
+/** Marks the rest of the running code, and whatever that starts or awaits. */
+function setMark(mark) { storage.enterWith({ ...storage.getStore(), mark }); }
 const inTask = (task, work) => storage.run({ scope: (0, exports.currentScope)(), task }, work);
 exports.inTask = inTask;
 const enter = (scope, work) => storage.run({ scope, task: (0, exports.currentTask)() }, work);
@@ -20,7 +28,9 @@ const inScope = (tx, enlistments, work) => enter({ tx, enlistments, parent: (0, 
 exports.inScope = inScope;
 function inLocalCall(work) {
     const scope = (0, exports.currentScope)();
-    return scope ? enter({ ...scope, localCalls: [...scope.localCalls, {}] }, work) : work();
+    if (!scope)
+        return work();
+    return storage.run({ ...storage.getStore(), scope: { ...scope, localCalls: [...scope.localCalls, {}] } }, work);
 }
 /** Runs `work` in the current transaction, with these parts of its scope replaced. */
 function within(parts, work) {

@@ -64,6 +64,24 @@ export function localTransaction(resource: string, family: Driver['family']): Re
   }};
 }
 
+/** The statements with which a framework begins and ends its transaction on MariaDB or MySQL. */
+export class FrameworkStatements {
+  readonly #begin = ['BEGIN'];
+  readonly #commit = ['COMMIT'];
+  readonly #abandon = ['ROLLBACK'];
+
+  /** Describes the transaction in the form of a branch. It reflects later calls of `note`. */
+  get registered(): Registered {
+    return {gid: '', kind: 'mysql', plain: true, statements:
+      {...NO_STATEMENTS, begin: this.#begin, abandon: this.#abandon, steps: {...NO_STEPS, commit: this.#commit}}};
+  }
+
+  note(kind: 'set-transaction' | 'begin' | 'commit' | 'rollback', sql: string): void {
+    if (kind === 'set-transaction') this.#begin.splice(-1, 0, sql);
+    else ({begin: this.#begin, commit: this.#commit, rollback: this.#abandon})[kind].splice(-1, 1, sql);
+  }
+}
+
 /** MariaDB runs a compound statement in one round trip, and stops at its first error. MySQL has none. */
 export const asCompound = (statements: readonly string[]): string[] =>
   [`BEGIN NOT ATOMIC ${statements.join('; ')}; END`];

@@ -17,7 +17,7 @@ import {BranchSql, type Registered} from './branch-sql.js';
 import {alreadyInTransaction, type Held} from './connections.js';
 import type {Guard, MakeGuard} from './guards/guard.js';
 import {isolationIn, type Modes} from './guards/sql.js';
-import {asCompound, fillIn, isInterruption, localTransaction} from './local-sql.js';
+import {asCompound, fillIn, isInterruption, localTransaction, type FrameworkStatements} from './local-sql.js';
 import {OwnVote} from './own-vote.js';
 import type {SharedState} from './shared-state.js';
 
@@ -109,6 +109,9 @@ export class OwnBranch {
     this.isolation = isolationIn(modes.isolation ?? this.held.pool?.isolation ?? '');
   }
 
+  /** Only before the first statement, and only as long as the transaction is local. */
+  useInsteadOfXa(statements: FrameworkStatements): void { this.#adopt(statements.registered); }
+
   #adopt(branch: Registered): void {
     this.branch = branch;
     this.#sql = new BranchSql(branch, this.held.driver.family);
@@ -155,12 +158,13 @@ export class OwnBranch {
   /** Sends the database's own COMMIT. The session then holds no transaction, or is closed. */
   async commitLocally(): Promise<'COMMITTED' | 'ABORTED' | 'UNKNOWN'> {
     const {driver} = this.held;
+    const xa = !this.postgres && !this.branch.plain;
     let {commit} = this.#sql.steps;
     let sent = false;
     this.stage = 'over';
     try {
       if (driver.hasFailed?.()) throw new Error('an earlier statement has failed');
-      if (!this.postgres && await leadsToMariadb(driver, (sql) => this.run(sql))) commit = asCompound(commit);
+      if (xa && await leadsToMariadb(driver, (sql) => this.run(sql))) commit = asCompound(commit);
       for (const sql of commit) {
         sent = sql === commit.at(-1);
         await this.run(sql);
@@ -172,11 +176,12 @@ export class OwnBranch {
       const rejected = hasCondition('COMMIT_REJECTED', 'COMMIT', error);
       if (!rejected) await this.#giveUp();
       // XA ROLLBACK succeeds only for a transaction that still exists, but a crash can undo it after XA PREPARE.
-      return sent && !rejected && (this.postgres || this.#stuck || isInterruption(error)) ? 'UNKNOWN' : 'ABORTED';
+      return sent && !rejected && (!xa || this.#stuck || isInterruption(error)) ? 'UNKNOWN' : 'ABORTED';
     }
   }
 
   async setIsolation(level: string): Promise<void> {
+    if (this.branch.plain) throw invalid(`${this.resource}: set the isolation level in the transaction's options`);
     this.isolation = level;
     // An XA transaction cannot change its level. This one is empty, so it is started again.
     await this.#runAll(this.postgres ? [`SET TRANSACTION ISOLATION LEVEL ${level}`] :
@@ -244,7 +249,7 @@ export class OwnBranch {
   }
 
   #beginStatements(): readonly string[] {
-    return this.#sql.begin({...this.modes, isolation: this.isolation});
+    return this.branch.plain ? this.#sql.given.begin : this.#sql.begin({...this.modes, isolation: this.isolation});
   }
 
   /** From now on, statements on the connection go to the guard. */

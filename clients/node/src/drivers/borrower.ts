@@ -61,8 +61,9 @@ export const KNEX_TIMEOUT = 'a statement timed out in Knex, and could still have
 /** The connections that are enlisted, each with the recipient of calls that are made directly on it. */
 export const enlisted = new WeakMap<object, Recipient>();
 
-/** Connections that an attached pool has lent outside a transaction, each with the check against use inside one. */
-export const lentOutside = new WeakMap<object, () => Recipient | undefined>();
+/** Connections that an attached or managed pool has lent outside a transaction, each with the check against use inside
+ * one. */
+export const lentOutside = new WeakMap<object, (sql: string | undefined) => Recipient | undefined>();
 
 type Caller = Recipient | 'unguarded' | undefined;
 let caller: Caller;
@@ -81,9 +82,9 @@ export function callAs<T>(who: Caller, work: () => T): T {
 interface Routes extends ScopeOwner { readonly recipients: ReadonlyMap<object, Recipient> }
 
 /** Undefined: the call belongs to no transaction. The scope has priority over the connection's current transaction,
- * so that late work cannot reach the next one. */
-export function recipientFor(connection: object): Recipient | undefined {
+ * so that late work cannot reach the next one. `sql` is unset if the call runs no statement. */
+export function recipientFor(connection: object, sql?: string): Recipient | undefined {
   if (caller) return caller === 'unguarded' ? undefined : caller;
   return findScope<Routes>((one) => one.recipients.has(connection))?.enlistments.recipients.get(connection) ??
-    enlisted.get(connection) ?? lentOutside.get(connection)?.();
+    enlisted.get(connection) ?? lentOutside.get(connection)?.(sql);
 }

@@ -59,7 +59,7 @@ export function mysql2Driver(connection: Mysql2Connection): Driver {
   patch(connection, 'addCommand', (original, args) => {
     ++commands;
     const command = new Mysql2Command(args[0] as EventEmitter);
-    const recipient = recipientFor(connection);
+    const recipient = recipientFor(connection, typeof command.sql === 'string' ? command.sql : undefined);
     return callAs(undefined, () => {
       if (!recipient || command.closes) return original(command.emitter);
       recipient.submit(toOperation(connection, command));

@@ -65,10 +65,16 @@ function snapshot(config: unknown): unknown {
   return Object.getPrototypeOf(config) === Object.prototype ? copy : Object.setPrototypeOf(copy, config);
 }
 
-function submit(client: PgInternals, recipient: Recipient, send: Method, [config, ...rest]: unknown[]): unknown {
-  const query = (typeof config === 'string' ? {text: config} : config ?? {}) as Query;
+const toQuery = (config: unknown): Query => (typeof config === 'string' ? {text: config} : config ?? {}) as Query;
+
+function sqlOf(client: PgInternals, query: Query): string {
   const text = query.text ?? cursorTextOf(query) ?? client.textOf(query.name ?? '');
-  const sql = typeof text === 'string' ? text : '';
+  return typeof text === 'string' ? text : '';
+}
+
+function submit(client: PgInternals, recipient: Recipient, send: Method, [config, ...rest]: unknown[]): unknown {
+  const query = toQuery(config);
+  const sql = sqlOf(client, query);
   const callback = rest.find((argument) => typeof argument === 'function') as Callback | undefined ?? query.callback;
   if (can(query, 'submit')) {
     query.callback ??= callback;
@@ -128,7 +134,7 @@ export function pgDriver(client: PgClient): Driver {
   const intercept = (): void => {
     patch(client, 'query', (original, args) => {
       ++intercepted;
-      const recipient = recipientFor(client);
+      const recipient = recipientFor(client, sqlOf(internals, toQuery(args[0])));
       return callAs(undefined, () => recipient ? submit(internals, recipient, original, args) : original(...args));
     });
   };

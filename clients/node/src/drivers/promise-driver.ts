@@ -6,14 +6,20 @@ import type {Driver} from './driver.js';
 
 export interface MariadbConnection { query(sql: string): Promise<unknown>; destroy(): void; serverVersion?(): string }
 
+/** The SQL of a call's first argument, which is a string or an object of options. */
+export function sqlIn(first: unknown): string | undefined {
+  const text = (first as {sql?: unknown} | undefined)?.sql ?? first;
+  return typeof text === 'string' ? text : undefined;
+}
+
 function intercept(connection: object, method: string, fixedSql?: string): void {
   patch(connection, method, (original, args) => {
-    const recipient = recipientFor(connection);
+    const sql = fixedSql ?? sqlIn(args[0]) ?? '';
+    const recipient = recipientFor(connection, sql);
     if (!recipient) return original(...args);
     const {promise, resolve, reject} = deferred();
-    const text = fixedSql ?? (args[0] as {sql?: unknown} | undefined)?.sql ?? args[0];
     recipient.submit({
-      sql: typeof text === 'string' ? text : '',
+      sql,
       start: (done) => {
         Promise.resolve(callAs('unguarded', () => original(...args))).then((result) => {
           done();
@@ -37,7 +43,7 @@ export function mariadbDriver(connection: MariadbConnection): Driver {
   }
   for (const method of ['queryStream', 'prepare', 'importFile', 'reset', 'changeUser']) {
     patch(connection, method, (original, args) => {
-      const recipient = recipientFor(connection);
+      const recipient = recipientFor(connection, sqlIn(args[0]) ?? method);
       if (!recipient) return original(...args);
       const error = invalid(`${method}() of this driver cannot be guarded in a transaction: use query() or execute()`);
       recipient.submit({sql: method, kind: 'write', start: (done) => { done(error); }, succeed: ignore, fail: ignore});

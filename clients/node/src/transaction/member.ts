@@ -2,6 +2,7 @@
 // BEGIN takes effect with the first statement, and its COMMIT returns when the outcome of the scope is known.
 import {Held} from '../branch/connections.js';
 import {classifyUnshared, modesIn, type Modes} from '../branch/guards/sql.js';
+import {FrameworkStatements} from '../branch/local-sql.js';
 import type {OwnBranch} from '../branch/own-branch.js';
 import type {Lease, Pool} from '../branch/pool.js';
 import type {Savepoints} from '../branch/savepoints.js';
@@ -16,7 +17,13 @@ import type {Enlistments} from './enlistments.js';
  * connection, and the scope runs without it. */
 export type Stage = 'opening' | 'running' | 'returned' | 'threw' | 'dropped';
 
-export class Member {
+/** What the asynchronous context knows of a member. In the test mode, the pool lends as usual. */
+export interface Opening {
+  readonly stage: Stage;
+  lend?(pool: Pool): Promise<object> | undefined;
+}
+
+export class Member implements Opening {
   stage: Stage = 'opening';
   /** Set by the framework's BEGIN. */
   branch: OwnBranch | undefined;
@@ -25,6 +32,7 @@ export class Member {
   protected modes: Modes = {};
   /** The framework's COMMIT or ROLLBACK has returned. */
   protected over = false;
+  readonly #statements = new FrameworkStatements();
   #lending = false;
   #savepoints: Savepoints | undefined;
   readonly #committing = deferred<undefined>();
@@ -105,9 +113,11 @@ export class Member {
       fail(operation, new AssentError('NOT_ACTIVE', `${this.resource}: the connection is no longer checked out`));
     } else if (kind === 'begin' || kind === 'set-transaction') {
       this.noteModes(operation.sql, postgres);
+      this.#statements.note(kind, operation.sql);
       if (kind === 'begin') {
         this.#savepoints = this.enlistments.addMember(this.resource, held, this.modes);
         this.branch = this.#savepoints.branch;
+        if (!postgres && this.enlistments.promotion?.ordinary) this.branch.useInsteadOfXa(this.#statements);
       }
       succeed(operation);
     } else {
@@ -120,12 +130,15 @@ export class Member {
     const {guard, postgres} = branch;
     const kind = operation.kind ?? classifyUnshared(operation.sql, postgres);
     if (kind === 'commit' && this.stage === 'returned') {
+      this.#statements.note(kind, operation.sql);
       this.commit(operation);
     } else if (kind === 'rollback' && !(this.stage === 'running' && guard.inLocalTransaction)) {
+      this.#statements.note(kind, operation.sql);
       this.#rollBack(operation, branch);
     } else if (this.over && keptForHooks && !branch.held.closed) {
       send(operation);
     } else if (kind === 'set-transaction' && !guard.used) {
+      this.#statements.note(kind, operation.sql);
       branch.setModes(this.noteModes(operation.sql, postgres));
       succeed(operation);
     } else {

@@ -2,9 +2,10 @@
 import type {Registered} from '../branch/branch-sql.js';
 import type {Links} from '../branch/links.js';
 import type {OwnBranch} from '../branch/own-branch.js';
+import type {Driver} from '../drivers/driver.js';
 import {Rollback, type BeginRequest} from '../generated/messages.js';
 import {REPORT_FOR_MS} from '../transport/reports.js';
-import {AssentError} from '../values/errors.js';
+import {AssentError, invalid} from '../values/errors.js';
 import {ignore} from '../values/patch.js';
 import {Deadline, Interrupted} from '../values/time.js';
 import type {Draft} from '../wire/codec.js';
@@ -15,6 +16,10 @@ import type {State} from './state.js';
 
 /** The clients in which a promotion is waiting for a leader that an earlier one did not find. */
 const probing = new WeakSet<Links>();
+
+const undeclared = (): AssentError => invalid('this transaction has begun on MariaDB or MySQL as an ordinary one, ' +
+  'so it cannot use a second database, call a service or take a named lock: declare the outermost one as ' +
+  'distributed, with @Transactional({distributed: true})');
 
 class PromotionPlan extends BeginPlan {
   constructor(links: Links, options: BeginOptions, readonly first: OwnBranch | undefined) {
@@ -34,10 +39,29 @@ class PromotionPlan extends BeginPlan {
 export class Promotion {
   /** The gtrid may be revealed. */
   done = false;
+  #ordinary = false;
   #first: OwnBranch | undefined;
+  #firstInTest: {readonly driver: Driver; readonly plain: boolean} | undefined;
   #running: Promise<void> | undefined;
 
   constructor(readonly state: State, readonly links: Links, readonly options: BeginOptions) {}
+
+  /** It is a framework's ordinary transaction, which does not use XA while it is local. */
+  get ordinary(): boolean { return this.#ordinary; }
+  markOrdinary(): void { this.#ordinary = true; }
+
+  /** For the test mode: returns the error that this statement of a scope would get in production. */
+  noteTestStatement(driver: Driver, ofOutermostScope: boolean): Error | undefined {
+    const first = this.#firstInTest ??=
+      {driver, plain: this.#ordinary && !this.done && ofOutermostScope && driver.family === 'mysql'};
+    return first.plain && first.driver !== driver ? undeclared() : undefined;
+  }
+
+  /** The test mode has no global transactions. */
+  pretend(): void {
+    if (this.#firstInTest?.plain) throw undeclared();
+    this.done = true;
+  }
 
   /** Called before the first statement on a connection. False: that statement needs the promotion. */
   keepsLocal(branch: OwnBranch): boolean {
@@ -60,6 +84,7 @@ export class Promotion {
     const first = this.#first;
     this.links.needsCluster('a global transaction');
     state.checkTakesWork();
+    if (first?.branch.plain && !first.modes.readOnly) throw undeclared();
     if (first && !first.modes.readOnly) await first.promote(() => this.#begin(first));
     else await this.#begin(undefined);
     first?.watchDeadline();

@@ -90,7 +90,7 @@ export class Transaction<Own extends Connections = Connections> {
    * so by itself. If it fails, the transaction can only roll back. */
   promote(): Promise<void> {
     return this.#operations.run('tx.promote', async () => {
-      if (this.#links.testMode && this.#promotion) this.#promotion.done = true;
+      if (this.#links.testMode) this.#promotion?.pretend();
       else await this.#promotion?.run();
     });
   }

@@ -190,6 +190,12 @@ export const makesPromiseWrapper = (name: string): boolean => /^_?promise$/i.tes
 
 export const hasLeftPool = (connection: object): boolean => (connection as {_pool?: unknown})._pool === null;
 
+/** The number of connections that a pool of mysql2's callback API has lent. */
+export function mysql2Checkouts(pool: object): number {
+  const {_allConnections: all, _freeConnections: free} = pool as Record<string, {length: number} | undefined>;
+  return (all?.length ?? 0) - (free?.length ?? 0);
+}
+
 /** A pool of mysql2's callback API, or a namespace of its pool cluster. */
 export const takesCallbacks = (pool: object): boolean => can(pool, 'promise') || '_cluster' in pool;
 

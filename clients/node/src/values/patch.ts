@@ -10,11 +10,14 @@ export const can = (object: unknown, ...methods: string[]): boolean =>
   methods.every((method) => typeof (object as Record<string, unknown> | undefined)?.[method] === 'function');
 
 /** Replaces a method of this one object. `original` is bound to the receiver of the call. */
-export function patch(object: object, name: string, replacement: (original: Method, args: unknown[]) => unknown): void {
+export function patch(object: object, name: string,
+  replacement: (original: Method, args: unknown[], receiver: object) => unknown): void {
   const methods = object as Record<string, Method | undefined>;
   const original = methods[name];
   if (!original) return;
-  methods[name] = function (this: unknown, ...args) { return replacement(original.bind(this ?? object), args); };
+  methods[name] = function (this: object | undefined, ...args) {
+    return replacement(original.bind(this ?? object), args, this ?? object);
+  };
 }
 
 /** Calls back outside the promise chain, so that an exception of the callback is uncaught, as with the driver. */

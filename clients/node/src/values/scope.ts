@@ -15,12 +15,12 @@ export interface Scope<Owner extends ScopeOwner = ScopeOwner> {
   readonly parent: Scope | undefined;
   /** Outermost first. */
   readonly localCalls: readonly LocalCall[];
-  /** The member of `client.scope` whose framework is checking out its connection. */
+  /** The innermost member of `client.scope`. Its framework may still be checking out its connection. */
   readonly opening?: object;
   /** The innermost nested scope. */
   readonly level?: object;
-  /** By source: the transaction objects of the enclosing calls of `client.scope`. */
-  readonly objects?: ReadonlyMap<object, object>;
+  /** By source: its resource and its transaction object in the enclosing calls of `client.scope`. */
+  readonly objects?: ReadonlyMap<object, {readonly resource: string; readonly transaction: object}>;
   /** The pools that had no connection for these calls. Each function reports a use, and returns the error. */
   readonly unavailable?: ReadonlyMap<object, () => unknown>;
 }
@@ -35,11 +35,18 @@ export interface Task {
   closes?: boolean;
 }
 
-// One storage for both, because each storage slows every promise.
-const storage = new AsyncLocalStorage<{readonly scope?: Scope; readonly task?: Task} | undefined>();
+// One storage for all, because each storage slows every promise.
+const storage =
+  new AsyncLocalStorage<{readonly scope?: Scope; readonly task?: Task; readonly mark?: object} | undefined>();
 
 export const currentScope = (): Scope | undefined => storage.getStore()?.scope;
 export const currentTask = (): Task | undefined => storage.getStore()?.task;
+
+/** The mark of a plain transaction of a framework or a driver. A task, a scope and `outside` begin without one. */
+export const currentMark = (): object | undefined => storage.getStore()?.mark;
+export const withMark = <T>(mark: object, work: () => T): T => storage.run({...storage.getStore(), mark}, work);
+/** Marks the rest of the running code, and whatever that starts or awaits. */
+export function setMark(mark: object): void { storage.enterWith({...storage.getStore(), mark}); }
 
 export const inTask = <T>(task: Task, work: () => T): T => storage.run({scope: currentScope(), task}, work);
 
@@ -50,7 +57,8 @@ export const inScope = <T>(tx: Scope['tx'], enlistments: ScopeOwner, work: () =>
 
 export function inLocalCall<T>(work: () => T): T {
   const scope = currentScope();
-  return scope ? enter({...scope, localCalls: [...scope.localCalls, {}]}, work) : work();
+  if (!scope) return work();
+  return storage.run({...storage.getStore(), scope: {...scope, localCalls: [...scope.localCalls, {}]}}, work);
 }
 
 /** Runs `work` in the current transaction, with these parts of its scope replaced. */

@@ -4,10 +4,10 @@ import assert from 'node:assert/strict';
 import {AsyncResource} from 'node:async_hooks';
 import {pathToFileURL} from 'node:url';
 import {isDeepStrictEqual} from 'node:util';
-import {client, observe, OPTIONS, RESOURCES, test, waitUntil} from '../system/fixture.mjs';
-import {withoutServers} from './fixture.mjs';
+import {client, ignore, observe, OPTIONS, RESOURCES, test, waitUntil} from '../system/fixture.mjs';
+import {guarded, withoutServers} from './fixture.mjs';
 import {withPrisma} from './prisma.mjs';
-import {ALL_STEPS, FENCES, generate, interpret, TABLES} from './programs.mjs';
+import {ALL_STEPS, FENCES, generate, inSavepoints, interpret, TABLES} from './programs.mjs';
 
 const {ASSENT_DIFFERENTIAL_SEED = 1, ASSENT_DIFFERENTIAL_PROGRAMS = 10, RELEASED_CLIENT} = process.env;
 const seedsFrom = (first, length) => Array.from({length}, (_, index) => first + index);
@@ -24,18 +24,18 @@ async function open(t, resource, prepare = (pool) => client.manage(pool)) {
 }
 
 /** `resources`: where each table is. */
-async function play(program, resources, transaction) {
+async function play(program, resources, transaction, nest) {
   const each = (sql) =>
     Promise.all(TABLES.map((table, index) => observe(resources.at(index % resources.length), sql(table))));
   await each((table) => `DELETE FROM ${table}`);
   await each((table) => `INSERT INTO ${table} VALUES ${FENCES.map((id) => `(${id}, 0)`).join()}`);
-  const requests = await interpret(program, transaction);
+  const requests = await interpret(program, transaction, nest);
   await waitUntil(async () => (await observe('bank_my', 'XA RECOVER')).length === 0);
   return {requests, rows: await each((table) => `SELECT id, n FROM ${table} ORDER BY id`)};
 }
 
-const playPlainly = (program, resource, db) =>
-  play(program, [resource], (work) => db.$transaction((tx) => work(both(tx))));
+const playPlainly = (program, resource, db, nest) => play(program, [resource],
+  (work) => db.$transaction((tx) => work(both(tx)), {isolationLevel: 'ReadCommitted'}), nest);
 
 /** The one difference: after a caught error PostgreSQL rolls back at COMMIT, which Prisma reports as a success. */
 const withLoudRollbacks = ({requests, rows}) => ({rows, requests: requests.map((one) =>
@@ -56,6 +56,49 @@ for (const resource of RESOURCES) {
     }
   });
 }
+
+const NESTING_STEPS = ['create', 'find', 'update', 'list', 'meet', 'nested', 'nested', 'nested'];
+
+/** Runs a program in scopes. Its blocks take turns among `ways`: `own` is a transaction of the root client. */
+function playNested(by, program, resource, db, ways) {
+  const transactionOptions = {[resource]: {isolationLevel: 'ReadCommitted'}};
+  const scope = (work) => by.scope({[resource]: db}, (all) => work(both(all[resource])), {transactionOptions});
+  const blocks = {
+    own: (_, work) => db.$transaction((tx) => work(both(tx))), scope: (_, work) => scope(work), savepoint: inSavepoints,
+  };
+  return play(program, [resource], scope, (dbs, work, number) => blocks[ways[number % ways.length]](dbs, work));
+}
+
+for (const resource of RESOURCES) {
+  test(`differential, ${resource}: with safeguards, scopes and Prisma's transactions nest in any order`, async (t) => {
+    const [plain, db] = [await open(t, resource, ignore), guarded.manage(await open(t, resource))];
+    for (const seed of SEEDS.filter((one) => one % 2 === RESOURCES.indexOf(resource))) {
+      const program = generate(seed, NESTING_STEPS);
+      const actual = await playNested(guarded, program, resource, db, ['own', 'scope', 'own', 'savepoint']);
+      assert.deepEqual({seed, ...actual}, {seed, ...await playPlainly(program, resource, plain)});
+    }
+  });
+}
+
+test("differential: with safeguards, a scope in Prisma's plain transaction fails before it writes", async (t) => {
+  const db = guarded.manage(await open(t, 'bank_pg'));
+  const refusal = Object.assign(new Error(), {name: 'AssentError', code: 'INVALID_ARGUMENT'});
+  for (const seed of SEEDS.slice(0, 3)) {
+    const program = generate(seed, NESTING_STEPS);
+    const playWith = (block) => playPlainly(program, 'bank_pg', db,
+      (dbs, work, number) => number % 2 ? block(work) : inSavepoints(dbs, work));
+    const actual = await playWith((work) => guarded.scope({bank_pg: db}, (all) => work(both(all.bank_pg))));
+    assert.deepEqual({seed, ...actual}, {seed, ...await playWith(() => Promise.reject(refusal))});
+  }
+});
+
+test("differential: it finds that without safeguards Prisma's own transaction leaves the scope", async (t) => {
+  t.mock.method(process, 'emitWarning', ignore);
+  const db = await open(t, 'bank_pg');
+  const program = generate(1, ['create', 'nested']);
+  assert.notDeepEqual((await playNested(client, program, 'bank_pg', db, ['own', 'savepoint'])).rows,
+    (await playPlainly(program, 'bank_pg', db)).rows);
+});
 
 test('differential: tables in two databases and two services behave like tables in one', async (t) => {
   const [bank_pg, bank_my] = [await open(t, 'bank_pg'), await open(t, 'bank_my')];

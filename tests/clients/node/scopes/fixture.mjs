@@ -1,6 +1,10 @@
-// Clients whose servers are stopped.
-import {assertKept, Client, HANG_TIMEOUT_MS, RESOURCES} from '../system/fixture.mjs';
+// A client with safeguards, and clients whose servers are stopped.
+import {after} from 'node:test';
+import {assertKept, Client, HANG_TIMEOUT_MS, OPTIONS, RESOURCES} from '../system/fixture.mjs';
 import {unreachable} from '../servers.mjs';
+
+export const guarded = new Client({...OPTIONS, safeguards: true});
+after(() => guarded.close());
 
 /** A client for which all of Assent is stopped. @type {(t: any, options?: object) => Promise<Client>} */
 export async function withoutServers(t, options = {}) {

@@ -5,28 +5,31 @@ import {ClsPluginTransactional, Propagation, Transactional, TransactionHost} fro
 import {Module} from '@nestjs/common';
 import {NestFactory} from '@nestjs/core';
 import {ClsModule} from 'nestjs-cls';
-import {withTypeorm} from '../frameworks/models.mjs';
-import {assertKept, client, fail, ignore, insert, nestAdapter, RESOURCES, test} from '../system/fixture.mjs';
-import {assertBoth} from './fixture.mjs';
+import {withKnex, withTypeorm} from '../frameworks/models.mjs';
+import {assertKept, fail, ignore, insert, nestAdapter, observe, RESOURCES, test} from '../system/fixture.mjs';
+import {assertBoth, guarded, withoutServers} from './fixture.mjs';
 import {open} from './models.mjs';
+import {withPrisma} from './prisma.mjs';
 
 const write = (resource, id) => TransactionHost.getInstance(resource).tx.query(insert(id));
 
 /** A decorated method that inserts a row, and then calls `end`. */
-function service(resource, propagation = Propagation.Required) {
+function service(resource, propagation = Propagation.Required, options = {}) {
   const method = {value: (id, end = ignore) => write(resource, id).then(() => end())};
-  Transactional(resource, propagation)({}, 'method', method);
+  Transactional(resource, propagation, options)({}, 'method', method);
   return method.value;
 }
 
-async function start(t) {
+async function start(t, client = guarded) {
   const sources = {};
   for (const resource of RESOURCES) sources[resource] = (await open(t, withTypeorm, resource)).source;
   class Databases {}
   class Application {}
   Module({providers: RESOURCES.map((one) => ({provide: one, useValue: sources[one]})), exports: RESOURCES})(Databases);
-  const plugins = RESOURCES.map((resource) => new ClsPluginTransactional(
-    {connectionName: resource, imports: [Databases], adapter: nestAdapter({client, resource, sourceToken: resource})}));
+  const plugins = RESOURCES.map((resource) => new ClsPluginTransactional({
+    connectionName: resource, imports: [Databases],
+    adapter: nestAdapter({client, host: TransactionHost, resource, sourceToken: resource}),
+  }));
   Module({imports: [ClsModule.forRoot({plugins})]})(Application);
   const application = await NestFactory.createApplicationContext(Application, {logger: false, abortOnError: false});
   t.after(() => application.close());
@@ -37,7 +40,7 @@ const [order, reserve] = RESOURCES.map((resource) => service(resource));
 
 test('NestJS: services and scopes commit together, however they nest', async (t) => {
   const sources = await start(t);
-  const scope = (work) => client.scope(sources, work);
+  const scope = (work) => guarded.scope(sources, work);
   const nestings = [
     (id, end) => order(id, () => reserve(id).then(end)),
     (id, end) => scope(({bank_my}) => order(id).then(() => bank_my.query(insert(id))).then(end)),
@@ -60,3 +63,63 @@ test('NestJS: the propagations keep their meaning', async (t) => {
   await write('bank_pg', 5);
   await assertKept('bank_pg', [1, 2, 3, 4, 5]);
 });
+
+test("NestJS: they also keep it inside a scope, and inside another plugin's transaction", async (t) => {
+  const sources = await start(t);
+  const [independent, without, supports, never] =
+    ['RequiresNew', 'NotSupported', 'Supports', 'Never'].map((one) => service('bank_pg', Propagation[one]));
+  for (const [id, around] of [[1, (work) => guarded.scope(sources, work)], [3, (work) => reserve(7, work)]]) {
+    await assert.rejects(around(async () => {
+      await independent(id);
+      await without(id + 1);
+      await assert.rejects(async () => never(8), /Propagation\.Never/);
+      fail();
+    }), /mine/);
+  }
+  await assert.rejects(guarded.scope(sources, () => supports(9, fail)), /mine/);
+  await assertKept('bank_pg', [1, 2, 3, 4]);
+  await assertKept('bank_my', []);
+});
+
+for (const testMode of [false, true]) {
+  test(`NestJS${testMode ? ', test mode' : ''}: a transaction on MariaDB is promoted only if declared`, async (t) => {
+    t.mock.method(process, 'emitWarning', ignore);
+    const client = testMode ? await withoutServers(t, {testMode, safeguards: true}) : guarded;
+    await start(t, client);
+    for (const promote of [() => order(7), () => client.scope({}, (_, tx) => tx.promote())]) {
+      await assert.rejects(reserve(7, () => promote().catch(ignore)), /distributed: true/);
+    }
+    await service('bank_my', Propagation.Required, {distributed: true})(1, () => order(1));
+    await order(2, () => reserve(2));
+    await assertBoth([1, 2]);
+  });
+}
+
+for (const [create, isolationLevel] of
+  [[withTypeorm, 'READ COMMITTED'], [withKnex, 'read committed'], [withPrisma, undefined]]) {
+  test(`NestJS, ${create.name}: an ordinary transaction sends MariaDB the framework's statements`, async (t) => {
+    const {source, add, transaction} = await open(t, create, 'bank_my');
+    const {wrapWithTransaction} =
+      nestAdapter({client: guarded, host: TransactionHost, resource: 'bank_my', sourceToken: 1}).optionsFactory(source);
+    const adapted = (work) => {
+      let local;
+      return wrapWithTransaction({isolationLevel}, () => work(local), (one) => { local = one; });
+    };
+    const run = (sql) => observe('bank_my', sql);
+    const statementsOf = async (transact) => {
+      for (const sql of ['DELETE FROM items', 'TRUNCATE mysql.general_log']) await run(sql);
+      await run("SET GLOBAL log_output = 'TABLE', general_log = 1");
+      await transact((local) => add(1, local));
+      await assert.rejects(transact((local) => add(7, local).then(fail)), /mine/);
+      await run('SET GLOBAL general_log = 0');
+      const rows = await run(`SELECT argument FROM mysql.general_log WHERE command_type IN ('Query', 'Execute') AND
+        thread_id IN (SELECT thread_id FROM mysql.general_log WHERE argument LIKE '%items%')`);
+      return rows.map(({argument}) => argument);
+    };
+    t.after(() => run('SET GLOBAL general_log = 0'));
+    await transaction(() => Promise.resolve());  // Connects.
+    const plain = await statementsOf((work) => transaction(work, isolationLevel));
+    assert.match(plain.join(), /INSERT.*COMMIT.*INSERT.*ROLLBACK/is);
+    assert.deepEqual(await statementsOf(adapted), plain);
+  });
+}

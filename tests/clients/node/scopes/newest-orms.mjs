@@ -4,14 +4,16 @@ import {withTypeorm} from '../frameworks/models.mjs';
 import {assertKept, client, fail, gate, ignore, observe, outside, RESOURCES, test, waitUntil}
   from '../system/fixture.mjs';
 import {contract, hooks, nestsInTestMode} from './contract.mjs';
-import {assertBoth, withoutServers} from './fixture.mjs';
+import {assertBoth, guarded, withoutServers} from './fixture.mjs';
 import {withMikroOrm} from './mikro-orm.mjs';
 import {open} from './models.mjs';
 import {withPrisma} from './prisma.mjs';
+import {BYPASSED, ENCLOSED, safeguards} from './safeguard-contract.mjs';
 
 for (const resource of RESOURCES) {
   for (const create of [withPrisma, withMikroOrm]) contract(create, resource);
   hooks(withMikroOrm, resource);
+  for (const create of [withPrisma, withMikroOrm]) safeguards(create, resource);
 }
 
 for (const create of [withPrisma, withMikroOrm]) {
@@ -85,6 +87,32 @@ test("scope: the array form of Prisma's $transaction is refused, also in a neste
   }
   await client.scope({bank_pg: source}, ({bank_pg}) => bank_pg.$executeRaw`INSERT INTO items VALUES (${3}, 0)`);
   await assertKept('bank_pg', [3]);
+});
+
+test("safeguards: Prisma's arrays belong to their own request, and an extended client nests", async (t) => {
+  const {source, add} = await open(t, withPrisma, 'bank_pg');
+  const scope = (work) => guarded.scope({bank_pg: source}, (all) => work(all.bank_pg));
+  const array = (id) => source.$transaction([id, id + 1].map((one) => source.items.create({data: {id: one, n: 0}})));
+  const [first, second] = [gate(), gate()];
+  guarded.manage(source);
+  await Promise.all([first.then(() => array(1)), scope((mine) => mine.items.count().then(ignore, first.open()))]);
+  await Promise.all([second.then(() => source.items.findUnique({where: {id: 1}})),
+    assert.rejects(scope(() => Promise.resolve(second.open()).then(() => array(7))), BYPASSED)]);
+  assert.deepEqual(await scope(() => source.$transaction([source.items.count(), source.items.count()])), [2, 2]);
+  const extended = source.$extends({model: {items: {nextId: () => 9}}});
+  await assert.rejects(scope(() => extended.$transaction((tx) => add(tx.items.nextId(), tx)).then(fail)), /mine/);
+  await assertKept('bank_pg', [1, 2]);
+});
+
+test('safeguards: the test mode follows the transactions of TypeORM on SQLite', async (t) => {
+  t.mock.method(process, 'emitWarning', ignore);
+  const testing = await withoutServers(t, {testMode: true, safeguards: true});
+  const {source, add, transaction, close} = await withTypeorm(false, '', {type: 'sqljs', synchronize: true});
+  t.after(close);
+  const scope = (work) => testing.scope({stock: source}, (all) => work(all.stock));
+  await scope((mine) => add(1, mine).then(() => transaction((local) => add(7, local).then(fail))).catch(ignore));
+  await assert.rejects(transaction(() => scope(fail)), ENCLOSED);
+  assert.equal(await source.manager.count('items'), 1);
 });
 
 test('scope: Prisma on a pool that the client does not know is refused', async (t) => {

@@ -3,3 +3,4 @@ import './pools.mjs';
 import './orms.mjs';
 import './nested.mjs';
 import './unawaited.mjs';
+import './safeguards.mjs';

@@ -59,7 +59,8 @@ function meeting(count) {
   };
 }
 
-const nest = ({items, others}, work) => items.$transaction((inner) => items === others ?
+/** The default way to run a block: Prisma's savepoints. */
+export const inSavepoints = ({items, others}, work) => items.$transaction((inner) => items === others ?
   work({items: inner, others: inner}) : others.$transaction((second) => work({items: inner, others: second})));
 
 const typeOf = (error) => `${error.name} ${error.code ?? ''}`;
@@ -89,7 +90,8 @@ async function perform(steps, dbs, request) {
         for (const {reason} of results) if (reason) throw reason;
       },
       cleanup: () => perform(step.steps, dbs, request).finally(() => perform([step.last], dbs, request)),
-      nested: () => nest(dbs, (inner) => perform(step.steps, inner, request).then(() => step.throws && decline()))
+      nested: () => request.nest(dbs,
+        (inner) => perform(step.steps, inner, request).then(() => step.throws && decline()), request.blocks++)
         .catch(typeOf),
     }[kind]();
     request.log.push(result);
@@ -99,12 +101,14 @@ async function perform(steps, dbs, request) {
 /**
  * Runs the requests concurrently, and returns what each has seen. `transaction(work)` calls `work(dbs, call)` with a
  * Prisma client for each table, and optionally a function that runs its argument in another service.
- * @type {(program: object[], transaction: Function) => Promise<{log: unknown[], end: string, swallowed?: true}[]>}
+ * `nest(dbs, work, number)` runs a request's block with that number.
+ * @type {(program: object[], transaction: Function, nest?: Function) =>
+ *   Promise<{log: unknown[], end: string, swallowed?: true}[]>}
  */
-export function interpret(program, transaction) {
+export function interpret(program, transaction, nest = inSavepoints) {
   const {meet, leave} = meeting(program.length);
   return Promise.all(program.map(async ({steps, throws}) => {
-    const request = {log: [], meet};
+    const request = {log: [], meet, nest, blocks: 0};
     const end = await transaction(async (dbs, call = (work) => work()) => {
       await perform(steps, dbs, Object.assign(request, {call})).finally(leave);
       if (throws) decline();

@@ -5,6 +5,8 @@ export declare const kindsIn: (sql: string, syntax: Syntax) => StatementKind[];
 export declare function classify(sql: string, syntax: Syntax): StatementKind;
 /** A faster `classify` for a session with one user, where it does not matter whether a query has side effects. */
 export declare const classifyUnshared: (sql: string, postgres: boolean) => StatementKind;
+/** False only for transaction control, settings, and queries that take no lock and call only well-known functions. */
+export declare const mayWrite: (sql: string, postgres: boolean) => boolean;
 /** Finds the reads that the database's SERIALIZABLE does not track, as the agents do. */
 export declare function whyNotSerializable(sql: string, syntax: Syntax): string | undefined;
 /** Weakest first. */

@@ -3,6 +3,8 @@ import { SharedPool } from './shared-pool.js';
 export interface Pooled {
     release: (closed?: boolean) => unknown;
 }
+/** Its event `acquire` passes an internal object, and its query methods do not call getConnection. */
+export declare const isMariadbPool: (pool: object) => boolean;
 /** Makes a pool's method that takes a connection back accept handles. */
 export declare function routeRelease(pool: object, method: string, action?: 'release' | 'destroy'): void;
 export declare function sharePgPool(pool: {
@@ -12,3 +14,7 @@ export declare function sharePgPool(pool: {
 export declare function shareMysqlPool(pool: {
     getConnection: Method;
 }, callbacks: boolean): SharedPool;
+/** A pool of the package mariadb, which Prisma uses. Only scopes support it. */
+export declare function shareMariadbPool(pool: {
+    getConnection: Method;
+}): SharedPool;

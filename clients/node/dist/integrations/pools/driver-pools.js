@@ -1,21 +1,30 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
+exports.isMariadbPool = void 0;
 exports.routeRelease = routeRelease;
 exports.sharePgPool = sharePgPool;
 exports.shareMysqlPool = shareMysqlPool;
+exports.shareMariadbPool = shareMariadbPool;
 // Pools of the drivers, which Kysely and Drizzle use too. Their query methods check out through the patched method.
 const node_async_hooks_1 = require("node:async_hooks");
 const node_util_1 = require("node:util");
 const borrower_js_1 = require("../../drivers/borrower.js");
 const drivers_js_1 = require("../../drivers/drivers.js");
 const handle_js_1 = require("../../drivers/handle.js");
+const promise_driver_js_1 = require("../../drivers/promise-driver.js");
 const library_internals_js_1 = require("../../values/library-internals.js");
 const patch_js_1 = require("../../values/patch.js");
 const scope_js_1 = require("../../values/scope.js");
+const bypass_js_1 = require("./bypass.js");
 const shared_pool_js_1 = require("./shared-pool.js");
+/** Its event `acquire` passes an internal object, and its query methods do not call getConnection. */
+const isMariadbPool = (pool) => (0, patch_js_1.can)(pool, 'getConnection', 'activeConnections');
+exports.isMariadbPool = isMariadbPool;
 function route(pool, method, shared) {
     // The application may have bound or promisified the method before it was patched.
-    pool.on?.('acquire', (connection) => shared.watch(connection));
+    if (!(0, exports.isMariadbPool)(pool)) {
+        pool.on?.('acquire', (connection) => shared.watch(connection));
+    }
     (0, patch_js_1.patch)(pool, method, (original, args) => {
         if (args[0] && typeof args[0] !== 'function')
             return original(...args); // Selects another pool of a cluster.
@@ -81,4 +90,14 @@ function shareMysqlPool(pool, callbacks) {
         return { connection, release: () => { releaseToMysqlPool(connection); } };
     });
     return route(pool, 'getConnection', shared);
+}
+/** A pool of the package mariadb, which Prisma uses. Only scopes support it. */
+function shareMariadbPool(pool) {
+    for (const method of ['query', 'execute', 'batch', 'importFile']) {
+        (0, patch_js_1.patch)(pool, method, (original, args) => {
+            const error = (0, bypass_js_1.checkBypass)((0, promise_driver_js_1.sqlIn)(args[0]) ?? method, false);
+            return error ? Promise.reject(error) : original(...args);
+        });
+    }
+    return shareMysqlPool(pool, false);
 }

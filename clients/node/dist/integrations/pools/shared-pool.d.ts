@@ -9,6 +9,10 @@ export declare class SharedPool implements Pool {
     readonly isolation?: string | undefined;
     readonly attachments: Pool['attachments'];
     readonly waiters: Waiters;
+    /** Scopes use it, so its ordinary checkouts are observed. */
+    managed: boolean;
+    /** A client with safeguards manages it. */
+    safeguards: boolean;
     readonly isExhausted: () => boolean;
     constructor(lease: () => Promise<Lease>, isolation?: string | undefined);
     /** Returns a handle inside a transaction, and undefined outside. */

@@ -6,6 +6,7 @@ const drivers_js_1 = require("../../drivers/drivers.js");
 const handle_js_1 = require("../../drivers/handle.js");
 const errors_js_1 = require("../../values/errors.js");
 const scope_js_1 = require("../../values/scope.js");
+const bypass_js_1 = require("./bypass.js");
 const waiters_js_1 = require("./waiters.js");
 const transactions = new WeakMap();
 /** The transaction in which a pool lent this connection, if any. */
@@ -16,6 +17,10 @@ class SharedPool {
     isolation;
     attachments = new Map();
     waiters = new waiters_js_1.Waiters();
+    /** Scopes use it, so its ordinary checkouts are observed. */
+    managed = false;
+    /** A client with safeguards manages it. */
+    safeguards = false;
     isExhausted = () => this.waiters.exhausted;
     constructor(lease, isolation) {
         this.lease = lease;
@@ -23,7 +28,7 @@ class SharedPool {
     }
     /** Returns a handle inside a transaction, and undefined outside. */
     borrow() {
-        const lent = (0, scope_js_1.currentScope)()?.opening?.lend(this);
+        const lent = (0, scope_js_1.currentScope)()?.opening?.lend?.(this);
         if (lent)
             return lent;
         const current = (0, scope_js_1.currentScope)();
@@ -58,12 +63,14 @@ class SharedPool {
     }
     /** Makes a connection that is lent outside a transaction refuse statements from inside one. */
     watch(connection) {
-        const driver = this.attachments.size > 0 ? (0, drivers_js_1.driverOf)(connection) : undefined;
-        if (driver)
-            borrower_js_1.lentOutside.set(driver.connection, this.#refuseInside);
+        const driver = this.attachments.size > 0 || this.managed ? (0, drivers_js_1.driverOf)(connection) : undefined;
+        if (!driver)
+            return connection;
+        borrower_js_1.lentOutside.set(driver.connection, (sql) => (this.attachments.size > 0 ? this.#refuseInside() : undefined) ??
+            (this.managed && sql !== undefined ? (0, bypass_js_1.observeStatement)(driver, sql, this.safeguards) : undefined));
         return connection;
     }
-    #refuseInside = () => {
+    #refuseInside() {
         const state = this.#scope()?.enlistments.state;
         return state && (0, borrower_js_1.refusing)(() => {
             const error = (0, errors_js_1.invalid)(`this connection was checked out outside transaction ${state.gtrid} and is not part of ` +
@@ -73,7 +80,7 @@ class SharedPool {
                 state.doom('CLIENT_ROLLBACK', error);
             return error;
         });
-    };
+    }
     /** The transaction of another client is found too, so that it can refuse the pool. */
     #scope() {
         return (0, scope_js_1.findScope)((one) => one.pools.has(this) || (this.attachments.size > 0 &&

@@ -1,7 +1,8 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
-exports.isTypeorm = exports.isSequelize = exports.isKnexClient = exports.isPoolCluster = void 0;
+exports.sharedPoolOf = exports.isTypeorm = exports.isSequelize = exports.isKnexClient = exports.isPoolCluster = void 0;
 exports.manage = manage;
+exports.hasCheckouts = hasCheckouts;
 exports.poolOf = poolOf;
 // Recognizes pools and framework instances by their methods, so that this package imports none of them.
 const errors_js_1 = require("../../values/errors.js");
@@ -53,7 +54,7 @@ function share(source) {
     const namespace = namespaceOf(source);
     if (namespace)
         return poolOf(namespace);
-    if ((0, patch_js_1.can)(source, 'getConnection', 'activeConnections')) {
+    if ((0, driver_pools_js_1.isMariadbPool)(source)) {
         throw (0, errors_js_1.invalid)('query() on a pool of the package mariadb cannot be guarded: pass a pool of mysql2');
     }
     if ((0, patch_js_1.can)(source, 'getConnection'))
@@ -63,12 +64,27 @@ function share(source) {
 const mariadbPools = new WeakMap();
 /** Lets the members of scopes check out from the source's pool. Undefined if it has none. */
 function manage(source) {
-    if (!(0, patch_js_1.can)(source, 'getConnection', 'activeConnections'))
-        return poolOf(source);
-    // A pool of the package mariadb, which Prisma uses. Members need only its getConnection.
-    if (!mariadbPools.has(source))
-        mariadbPools.set(source, (0, driver_pools_js_1.shareMysqlPool)(source, false));
-    return mariadbPools.get(source);
+    if ((0, driver_pools_js_1.isMariadbPool)(source) && !mariadbPools.has(source))
+        mariadbPools.set(source, (0, driver_pools_js_1.shareMariadbPool)(source));
+    const pool = (0, exports.sharedPoolOf)(source);
+    if (pool)
+        pool.managed = true;
+    return pool;
+}
+const sharedPoolOf = (source) => mariadbPools.get(source) ?? poolOf(source);
+exports.sharedPoolOf = sharedPoolOf;
+/** Whether a pool, or the pool of a framework instance, has lent a connection. */
+function hasCheckouts(source) {
+    if (!source)
+        return false;
+    const lender = source;
+    if (lender.totalCount !== undefined)
+        return lender.totalCount > lender.idleCount;
+    if ((lender.numUsed?.() ?? lender.using ?? (0, library_internals_js_1.mysql2Checkouts)(source)) > 0)
+        return true;
+    // The steps from Knex, Sequelize, TypeORM and mysql2/promise to their pools.
+    return hasCheckouts(lender.pool ?? lender.master ?? lender.write ??
+        lender.connectionManager ?? lender.driver ?? lender.client);
 }
 /** Undefined if `source` is neither a pool nor a framework instance. */
 function poolOf(source) {

@@ -25,6 +25,9 @@ export type TransactionOf<Source> = Source extends {
 } ? Tx : Lent<Source>;
 type Work = (transaction: object) => Promise<void>;
 export interface Framework {
+    readonly kind: 'prisma' | 'mikro-orm' | 'kysely' | 'sequelize' | 'typeorm' | 'knex' | 'drizzle' | 'driver';
+    /** The source is a transaction object or a connection, as only the test mode allows. */
+    readonly inTransaction: boolean;
     /** Commits if `work` resolves, and rolls back if it rejects. `committed` reports the scope's outcome to hooks. */
     run(work: Work, options: object | undefined, committed: () => boolean): unknown;
     /** Runs `work` without a connection, if the framework has a context that must apply even then. */
@@ -45,9 +48,13 @@ export interface Participant {
     readonly source: object;
     readonly framework: Framework;
     readonly options: object | undefined;
+    /** Called with the framework's transaction object, before the application receives it. */
+    readonly onOpen?: (transaction: object) => void;
 }
 export type Body<T> = (transactions: Record<string, object>, tx: Transaction) => T | PromiseLike<T>;
 /** Also for the test mode, in which it would work. */
 export declare function refusePostgresJs(call: string, source: unknown): void;
+/** Undefined if the source is not supported. */
+export declare function recognize(source: unknown, testMode: boolean, nested?: boolean): Framework | undefined;
 export declare function frameworkOf(resource: string, source: unknown, testMode: boolean, nested?: boolean): Framework;
 export {};

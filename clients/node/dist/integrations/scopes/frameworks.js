@@ -1,6 +1,7 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
 exports.refusePostgresJs = refusePostgresJs;
+exports.recognize = recognize;
 exports.frameworkOf = frameworkOf;
 // How each framework, or a plain pool, runs a function in a transaction of its own. Only documented calls are used.
 const node_crypto_1 = require("node:crypto");
@@ -29,12 +30,17 @@ function interactively(db, work, options) {
             interactively(tx, inner, innerOptions) :
             Promise.reject((0, errors_js_1.invalid)('$transaction([...]) would commit independently of the scope: await the calls one after ' +
                 'another, or pass a function'));
-        return work(new Proxy(tx, { get: (_, name) => name === '$transaction' ? nest : Reflect.get(tx, name) }));
+        const own = { $transaction: nest };
+        const holder = (name) => name === '$transaction' ? own : tx;
+        return work(new Proxy(tx, {
+            get: (_, name) => Reflect.get(holder(name), name),
+            set: (_, name, value) => Reflect.set(holder(name), name, value),
+        }));
     }, options);
 }
 function kysely(db) {
     const raw = (sql) => db.executeQuery({ sql, parameters: [], query: { kind: 'RawNode', sqlFragments: [sql], parameters: [] } });
-    return { run: (work, options = {}) => {
+    return { kind: 'kysely', inTransaction: db.isTransaction === true, run: (work, options = {}) => {
             (0, options_js_1.checkOptions)('transactionOptions', options, { isolationLevel: 'string', accessMode: 'string' });
             if (db.isTransaction)
                 return inSavepoint(raw, () => work(db));
@@ -48,7 +54,7 @@ function kysely(db) {
 function sequelize(db, parent) {
     let hooks = false;
     return {
-        owner: db, hasHooks: () => hooks,
+        kind: 'sequelize', inTransaction: parent !== undefined, owner: db, hasHooks: () => hooks,
         run: (work, options, committed) => db.transaction({ transaction: parent, ...options }, (transaction) => {
             // Sequelize calls these hooks even if COMMIT has failed.
             const add = transaction.afterCommit.bind(transaction);
@@ -65,6 +71,7 @@ function typeorm(manager, owner) {
     const hooks = owner.subscribers.some((one) => (0, patch_js_1.can)(one, 'afterTransactionCommit') ||
         (0, patch_js_1.can)(one, 'afterTransactionRollback'));
     return {
+        kind: 'typeorm', inTransaction: Boolean(manager.queryRunner),
         owner, hasHooks: () => hooks, hooksUseConnection: hooks, flushes: true,
         run: (work, options = {}) => {
             (0, options_js_1.checkOptions)('transactionOptions', options, { isolationLevel: 'string' });
@@ -75,6 +82,7 @@ function typeorm(manager, owner) {
 }
 function mikroOrm(em, nested) {
     return {
+        kind: 'mikro-orm', inTransaction: !em.global && Boolean(em.getTransactionContext()),
         hasHooks: () => true, flushes: true,
         run: (work, options) => {
             const enclosing = nested && em.getTransactionContext();
@@ -95,7 +103,7 @@ function mikroOrm(em, nested) {
 }
 const sendOn = (connection) => async (sql) => await (connection.promise?.() ?? connection).query(sql);
 function pool(owner, checkOut, postgres) {
-    return { owner, run: async (work, options = {}) => {
+    return { kind: 'driver', inTransaction: false, owner, run: async (work, options = {}) => {
             (0, options_js_1.checkOptions)('transactionOptions', options, { isolation: 'string', readOnly: 'boolean' });
             const { isolation, readOnly } = options;
             (0, options_js_1.checkIsolation)(isolation);
@@ -126,11 +134,13 @@ function refusePostgresJs(call, source) {
     throw (0, errors_js_1.invalid)(`${call}: the driver postgres.js is not supported; use a pool of pg, with drizzle-orm/node-postgres ` +
         'for Drizzle');
 }
-function frameworkOf(resource, source, testMode, nested = false) {
-    refusePostgresJs('scope', source);
+/** Undefined if the source is not supported. */
+function recognize(source, testMode, nested = false) {
     const db = Object(source);
-    if ((0, patch_js_1.can)(db, '$transaction'))
-        return { run: (work, options) => interactively(db, work, options) };
+    if ((0, patch_js_1.can)(db, '$transaction')) {
+        const inTransaction = !(0, patch_js_1.can)(db, '$connect');
+        return { kind: 'prisma', inTransaction, run: (work, options) => interactively(db, work, options) };
+    }
     if ((0, patch_js_1.can)(db, 'transactional'))
         return mikroOrm(db, nested && !testMode);
     if ((0, patch_js_1.can)(db, 'selectFrom'))
@@ -145,15 +155,25 @@ function frameworkOf(resource, source, testMode, nested = false) {
     if ((0, patch_js_1.can)(db, 'transaction')) {
         const knex = (0, patch_js_1.can)(db.client, 'queryCompiler');
         const owner = knex ? db : db.$client;
-        return { owner, run: (work, options) => db.transaction(work, options), hasHooks: () => knex };
+        return {
+            kind: knex ? 'knex' : 'drizzle', inTransaction: (0, patch_js_1.can)(db, 'rollback'), owner, hasHooks: () => knex,
+            run: (work, options) => db.transaction(work, options),
+        };
     }
     if ('totalCount' in db)
         return pool(db, () => db.connect(), true);
     if ((0, patch_js_1.can)(db, 'getConnection')) {
         return pool(db, () => (0, library_internals_js_1.takesCallbacks)(db) ? (0, node_util_1.promisify)(db.getConnection).call(db) : db.getConnection(), false);
     }
-    if (testMode && (0, patch_js_1.can)(db, 'query'))
-        return { run: (work) => inSavepoint(sendOn(db), () => work(db)) };
+    if (!testMode || !(0, patch_js_1.can)(db, 'query'))
+        return undefined;
+    return { kind: 'driver', inTransaction: true, run: (work) => inSavepoint(sendOn(db), () => work(db)) };
+}
+function frameworkOf(resource, source, testMode, nested = false) {
+    refusePostgresJs('scope', source);
+    const framework = recognize(source, testMode, nested);
+    if (framework)
+        return framework;
     throw (0, errors_js_1.invalid)(`scope: the source for ${resource} is not supported; pass an instance of Prisma, Drizzle, Knex, ` +
         "Kysely, TypeORM or Sequelize, MikroORM's entity manager, or a pool of pg or mysql2. A single connection " +
         'works only in the test mode');

@@ -92,8 +92,9 @@ class Members {
     }
     #callBody = (transactions, tx) => {
         const objects = new Map((0, scope_js_1.currentScope)()?.objects);
-        for (const { resource, source } of this.participants)
-            objects.set(source, transactions[resource]);
+        for (const { resource, source } of this.participants) {
+            objects.set(source, { resource, transaction: transactions[resource] });
+        }
         // A query builder runs when it is awaited, which must happen in this context.
         return (0, scope_js_1.within)({ objects }, async () => await this.body(transactions, tx));
     };
@@ -143,6 +144,7 @@ class Members {
                 member.start();
                 if (!member.branch)
                     throw notManaged(resource);
+                participant.onOpen?.(transaction);
                 await this.#nest(tx, index + 1);
                 member.stage = 'returned';
             }

@@ -1,22 +1,35 @@
 import type { TransactionOf } from './frameworks.js';
-import type { ScopeOptions, ScopeWork, Sources } from './scope.js';
+import { type ScopeOptions, type ScopeWork, type Sources } from './scope.js';
 interface ScopeRunner {
     scope(sources: Sources, work: ScopeWork<Sources, unknown>, options?: ScopeOptions): Promise<unknown>;
+    manage(source: object): unknown;
+}
+interface Host {
+    isTransactionActive(): boolean;
+}
+/** The options of the framework's transaction, as in `transactionOptions`, and one of Assent. */
+export interface NestTransactionOptions {
+    /** With safeguards, a transaction that begins on MariaDB or MySQL needs this to become global later. */
+    readonly distributed?: boolean;
+    readonly [option: string]: unknown;
 }
 export interface NestAdapterOptions {
     client: ScopeRunner;
+    /** The class `TransactionHost`, whose methods the adapter wraps to see the propagation. */
+    host: {
+        readonly prototype: Host;
+    };
     /** The database's name in the agents' configuration. */
     resource: string;
     /** The injection token of a source of `client.scope`, such as TypeORM's `DataSource`. */
     sourceToken: unknown;
-    /** The default options of the framework's transaction, as in `transactionOptions`. */
-    defaultTxOptions?: object;
+    defaultTxOptions?: NestTransactionOptions;
 }
-type Wrap<Tx> = (options: object, work: () => Promise<unknown>, setTx: (tx?: Tx) => void) => Promise<unknown>;
+type Wrap<Tx> = (options: NestTransactionOptions, work: () => Promise<unknown>, setTx: (tx?: Tx) => void) => Promise<unknown>;
 /** A `TransactionalAdapter`. Use it as the type argument of `TransactionHost`. */
 export interface NestAdapter<Source extends object> {
     readonly connectionToken: unknown;
-    readonly defaultTxOptions?: object;
+    readonly defaultTxOptions?: NestTransactionOptions;
     readonly optionsFactory: (source: Source) => {
         wrapWithTransaction: Wrap<TransactionOf<Source>>;
         wrapWithNestedTransaction: Wrap<TransactionOf<Source>>;

@@ -2,39 +2,58 @@
 Object.defineProperty(exports, "__esModule", { value: true });
 exports.nestAdapter = nestAdapter;
 // An adapter for @nestjs-cls/transactional, whose transactions are scopes. It imports nothing from NestJS.
-const node_async_hooks_1 = require("node:async_hooks");
 const local_sql_js_1 = require("../../branch/local-sql.js");
 const errors_js_1 = require("../../values/errors.js");
 const options_js_1 = require("../../values/options.js");
 const patch_js_1 = require("../../values/patch.js");
 const scope_js_1 = require("../../values/scope.js");
+const bypass_js_1 = require("../pools/bypass.js");
+const scope_js_2 = require("./scope.js");
+const adapted = new WeakSet();
+/** The plugin does not tell its adapter the propagation, and does not know of scopes or of other plugins. */
+function followPropagations(host) {
+    if (adapted.has(host))
+        return;
+    adapted.add(host);
+    (0, patch_js_1.patch)(host, 'withoutTransaction', (original, args) => (0, scope_js_1.outside)(() => original(...args)));
+    (0, patch_js_1.patch)(host, 'withTransaction', (original, args, receiver) => {
+        const [propagation] = args;
+        if (propagation === 'REQUIRES_NEW')
+            return (0, scope_js_1.outside)(() => original(...args));
+        if (!(0, bypass_js_1.runningScope)())
+            return original(...args);
+        if (propagation === 'SUPPORTS')
+            return args.find((one) => typeof one === 'function')();
+        if (propagation === 'NEVER' && !receiver.isTransactionActive()) {
+            throw (0, errors_js_1.invalid)('a method with Propagation.Never was called inside a transaction: wrap the call in outside()');
+        }
+        return original(...args);
+    });
+}
 /** Makes `@Transactional()` run as a scope on one resource. Use one adapter, and one plugin, for each database. */
 function nestAdapter(options) {
-    (0, options_js_1.checkOptions)('nestAdapter', options, { client: 'object', resource: 'string', sourceToken: 'any', defaultTxOptions: 'object' });
-    const { client, resource, sourceToken, defaultTxOptions } = options;
-    if (!(0, patch_js_1.can)(client, 'scope') || !resource || !sourceToken) {
-        throw (0, errors_js_1.invalid)('nestAdapter: pass client, resource and sourceToken');
+    (0, options_js_1.checkOptions)('nestAdapter', options, { client: 'object', host: 'function', resource: 'string', sourceToken: 'any', defaultTxOptions: 'object' });
+    const { client, host, resource, sourceToken, defaultTxOptions } = options;
+    if (!(0, patch_js_1.can)(client, 'scope') || !(0, patch_js_1.can)(host, 'getInstance') || !resource || !sourceToken) {
+        throw (0, errors_js_1.invalid)('nestAdapter: pass client, resource, sourceToken, and the class TransactionHost as host');
     }
     (0, local_sql_js_1.checkResourceName)(resource);
-    // The plugin does not tell its adapter the propagation. It begins a transaction inside one of its own only if that
-    // must be independent.
-    const calls = new node_async_hooks_1.AsyncLocalStorage();
-    const inOwnTransaction = () => calls.getStore()?.running === true;
+    followPropagations(host.prototype);
     return { connectionToken: sourceToken, defaultTxOptions, optionsFactory: (source) => {
-            const wrap = (given, work, setTx) => {
-                const call = { running: true };
-                return client.scope({ [resource]: source }, (transactions) => {
-                    setTx(transactions[resource]);
-                    return calls.run(call, work);
-                }, Object.keys(given).length > 0 ? { transactionOptions: { [resource]: given } } : {})
-                    .finally(() => { call.running = false; });
-            };
+            client.manage(source);
+            const wrap = ({ distributed, ...given }, work, setTx) => client.scope({ [resource]: source }, (all) => {
+                setTx(all[resource]);
+                return work();
+            }, {
+                ...!distributed && { [scope_js_2.ORDINARY]: true },
+                ...Object.keys(given).length > 0 && { transactionOptions: { [resource]: given } },
+            });
             const plain = (0, patch_js_1.can)(source, 'createQueryRunner') ? source.manager : source;
             return {
-                wrapWithTransaction: (...args) => inOwnTransaction() ? (0, scope_js_1.outside)(() => wrap(...args)) : wrap(...args),
+                wrapWithTransaction: wrap,
                 wrapWithNestedTransaction: wrap,
                 // In `client.scope`, a service without the decorator takes part too.
-                getFallbackInstance: () => ((inOwnTransaction() ? undefined : (0, scope_js_1.currentScope)()?.objects?.get(source)) ?? plain),
+                getFallbackInstance: () => ((0, scope_js_1.currentScope)()?.objects?.get(source)?.transaction ?? plain),
             };
         } };
 }

@@ -1,20 +1,24 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
+exports.ORDINARY = void 0;
 exports.runScope = runScope;
 // Checks the arguments of `client.scope`, and runs it as a transaction, a join or a nested scope.
 const client_js_1 = require("../../api/client.js");
 const join_js_1 = require("../../api/join.js");
 const connections_js_1 = require("../../branch/connections.js");
-const level_js_1 = require("../../branch/level.js");
 const local_sql_js_1 = require("../../branch/local-sql.js");
 const begin_options_js_1 = require("../../transaction/begin-options.js");
 const errors_js_1 = require("../../values/errors.js");
 const options_js_1 = require("../../values/options.js");
 const scope_js_1 = require("../../values/scope.js");
-const time_js_1 = require("../../values/time.js");
-const sources_js_1 = require("../pools/sources.js");
+const plain_transactions_js_1 = require("../pools/plain-transactions.js");
 const frameworks_js_1 = require("./frameworks.js");
+const managed_sources_js_1 = require("./managed-sources.js");
 const members_js_1 = require("./members.js");
+const nested_js_1 = require("./nested.js");
+const own_transactions_js_1 = require("./own-transactions.js");
+/** @internal Marks the options of a framework's ordinary transaction, which is not declared as distributed. */
+exports.ORDINARY = Symbol('assent.ordinary');
 const OPTIONS = {
     ...Object.fromEntries(Object.entries(client_js_1.TRANSACTION_OPTIONS)
         .filter(([name]) => !['connections', 'onePhase', 'localFirst', 'protocol'].includes(name))),
@@ -43,27 +47,6 @@ function checkNested({ enlistments: { promotion, state } }, options) {
         throw (0, errors_js_1.invalid)('scope: a nested scope cannot change the isolation of the enclosing transaction: set it there');
     }
 }
-async function runNested(tx, participants, work, { signal, timeoutMs }) {
-    const { operations, state } = tx.enlistments;
-    const deadline = new time_js_1.Deadline(timeoutMs || Infinity);
-    const checkLimits = () => {
-        signal?.throwIfAborted();
-        if (deadline.left === 0)
-            throw new errors_js_1.AssentError('ABORTED', 'the nested scope took longer than timeoutMs');
-    };
-    const run = async () => {
-        const level = new level_js_1.Level(state, (0, level_js_1.currentLevel)(state));
-        for (const { framework } of participants)
-            if (framework.flushEnclosing)
-                await framework.flushEnclosing();
-        return (0, scope_js_1.within)({ level }, () => new members_js_1.Members(participants, work, level).workNested(tx, level, checkLimits));
-    };
-    // As an operation it prevents the commit while it runs. Its failure must not.
-    const [settled] = await operations.run('a nested scope', () => Promise.allSettled([run()]));
-    if (settled.status === 'rejected')
-        throw settled.reason;
-    return settled.value;
-}
 /** In a fixed order, so that scopes cannot deadlock on two exhausted pools. */
 function participantsOf(links, sources, { transactionOptions = {} }, nested) {
     (0, connections_js_1.checkConnections)(sources);
@@ -77,10 +60,21 @@ function participantsOf(links, sources, { transactionOptions = {} }, nested) {
         (0, local_sql_js_1.checkResourceName)(resource);
         const source = sources[resource];
         const framework = (0, frameworks_js_1.frameworkOf)(resource, source, links.testMode, nested);
-        if (framework.owner && !links.testMode)
-            (0, sources_js_1.manage)(framework.owner);
-        return { resource, source, framework, options: transactionOptions[resource] };
+        const participant = { resource, source, framework, options: transactionOptions[resource] };
+        return links.safeguards.on ? (0, own_transactions_js_1.withSavepoints)(participant) : participant;
     });
+}
+function checkNotInPlainTransaction(links, participants) {
+    // A test passes its own transaction, and the scope takes part in that.
+    if (links.testMode && participants.some(({ framework }) => framework.inTransaction))
+        return;
+    if ((0, plain_transactions_js_1.inPlainTransaction)() && links.safeguards.apply('client.scope has begun inside a transaction of a framework or a driver, and commits independently of it')) {
+        throw (0, errors_js_1.invalid)('scope: it would commit independently of the enclosing transaction of a framework or a driver: ' +
+            'make that one a scope too (in NestJS, use nestAdapter), or wrap the call in outside()');
+    }
+    if (links.safeguards.on)
+        for (const participant of participants)
+            (0, managed_sources_js_1.checkFirstUse)(participant);
 }
 /** @internal `attempt` runs a transaction, and repeats it as the options allow. */
 async function runScope(links, attempt, sources, work, options) {
@@ -91,9 +85,12 @@ async function runScope(links, attempt, sources, work, options) {
     const [context, key] = [options.context, options.key].map(valueOf);
     const enclosing = context === undefined ? enclosingTransaction(links) : undefined;
     const participants = participantsOf(links, sources, options, enclosing !== undefined);
+    checkNotInPlainTransaction(links, participants);
+    for (const { source, framework } of participants)
+        (0, managed_sources_js_1.manageSource)(links, source, framework);
     if (enclosing) {
         checkNested(enclosing, options);
-        return runNested(enclosing, participants, work, options);
+        return (0, nested_js_1.runNested)(enclosing, participants, work, options);
     }
     if (context !== undefined) {
         if (options.clientKey ?? options.isolation) {
@@ -109,7 +106,11 @@ async function runScope(links, attempt, sources, work, options) {
     return attempt({ ...options, localFirst: true }, () => {
         const members = new members_js_1.Members(participants, work);
         return {
-            work: (tx) => members.work(tx),
+            work: (tx) => {
+                if (links.safeguards.on && exports.ORDINARY in options)
+                    tx.enlistments.promotion?.markOrdinary();
+                return members.work(tx);
+            },
             finish: async (run) => 'result' in run ? members.succeed().then(() => run) :
                 { ...run, error: await members.fail(run.error) },
         };

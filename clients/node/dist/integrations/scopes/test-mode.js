@@ -7,6 +7,7 @@ const sql_js_1 = require("../../branch/guards/sql.js");
 const nested_member_js_1 = require("../../transaction/nested-member.js");
 const errors_js_1 = require("../../values/errors.js");
 const patch_js_1 = require("../../values/patch.js");
+const scope_js_1 = require("../../values/scope.js");
 const frameworks_js_1 = require("./frameworks.js");
 /** By resource: the frameworks' transactions of a level, or of the outermost scope. */
 const opened = new WeakMap();
@@ -30,11 +31,21 @@ function checkFits(inner, outer) {
 }
 /** Runs `work` in the framework's transaction for this level. */
 async function runIn(tx, level, participant, work, committed) {
-    if (!level)
-        return participant.framework.run(work, participant.options, committed);
-    const outer = enclosing(tx, level.parent, participant);
-    checkFits(participant, outer.participant);
-    return (0, frameworks_js_1.frameworkOf)(participant.resource, await outer.transaction, true).run(work, undefined, committed);
+    const outer = level && enclosing(tx, level.parent, participant);
+    if (outer)
+        checkFits(participant, outer.participant);
+    const framework = outer ? (0, frameworks_js_1.frameworkOf)(participant.resource, await outer.transaction, true) : participant.framework;
+    const opening = { stage: 'opening' };
+    const staged = async (transaction) => {
+        opening.stage = 'running';
+        participant.onOpen?.(transaction);
+        await work(transaction).catch((error) => {
+            opening.stage = 'threw';
+            throw error;
+        });
+        opening.stage = 'returned';
+    };
+    return (0, scope_js_1.within)({ opening }, async () => await framework.run(staged, outer ? undefined : participant.options, committed));
 }
 /** If the enclosing level has not named the resource, it gets a transaction that stays open until the level ends. */
 function enclosing(tx, level, participant) {

@@ -49,6 +49,20 @@ export function classify(sql: string, syntax: Syntax): StatementKind {
 export const classifyUnshared = (sql: string, postgres: boolean): StatementKind =>
   /^\s*SELECT\s/i.test(sql) && !sql.includes(';') ? 'select' : classify(sql, defaultSyntax(postgres));
 
+const PURE_CALL = `${HARMLESS_CALL}|WITH|MATERIALIZED|UNION|INTERSECT|EXCEPT|ALL|DISTINCT|LATERAL|USING|BY|HAVING|` +
+  'OVER|FILTER|GROUP|CASE|WHEN|THEN|ELSE|LIKE|ILIKE|BETWEEN|LIMIT|OFFSET|VALUES|ROW|ARRAY|MATCH|AGAINST|IF|IFNULL|' +
+  'NULLIF|GREATEST|LEAST|ABS|ROUND|FLOOR|CEIL|LOWER|UPPER|LENGTH|TRIM|SUBSTRING|REPLACE|CONCAT|CONCAT_WS|CONVERT|' +
+  'CHAR|VARCHAR|DECIMAL|NUMERIC|NOW|DATE|DATE_TRUNC|DATE_FORMAT|TO_CHAR|EXTRACT|VERSION|DATABASE|CURRENT_SCHEMA|' +
+  'CURRENT_DATABASE|CURRENT_SETTING|ROW_NUMBER|RANK|UNNEST|ARRAY_AGG|STRING_AGG|GROUP_CONCAT|TO_JSONB?|ROW_TO_JSON|' +
+  'JSONB?_(?:AGG|ARRAY|ARRAYAGG|OBJECT|BUILD_ARRAY|BUILD_OBJECT|EXTRACT|UNQUOTE|CONTAINS)';
+const MAY_WRITE =
+  new RegExp(String.raw` (?:FOR|INTO|LOCK|INSERT|UPDATE|DELETE|MERGE) | (?!(?:${PURE_CALL}) )${WORD} \(`);
+
+/** False only for transaction control, settings, and queries that take no lock and call only well-known functions. */
+export const mayWrite = (sql: string, postgres: boolean): boolean =>
+  normalize(sql, defaultSyntax(postgres)).some((statement) => /^(\( )*(SELECT|SHOW|WITH)\b/.test(statement) ?
+    MAY_WRITE.test(statement) : ['write', 'forbidden'].includes(kindOf(statement, postgres)));
+
 const POSTGRES_UNTRACKED = [
   [/ ON CONFLICT [^;]*\bDO NOTHING\b/, 'ON CONFLICT DO NOTHING is not serializable, because it does not lock the ' +
     'existing row: use ON CONFLICT (key) DO UPDATE SET key = EXCLUDED.key WHERE false'],

@@ -5,16 +5,23 @@ import {promisify} from 'node:util';
 import {CLOSED} from '../../drivers/borrower.js';
 import {unwrap} from '../../drivers/drivers.js';
 import {borrowerOf} from '../../drivers/handle.js';
+import {sqlIn} from '../../drivers/promise-driver.js';
 import {hasLeftPool} from '../../values/library-internals.js';
-import {callBack, ignore, patch, type Callback, type Method} from '../../values/patch.js';
+import {callBack, can, ignore, patch, type Callback, type Method} from '../../values/patch.js';
 import {unscoped} from '../../values/scope.js';
+import {checkBypass} from './bypass.js';
 import {SharedPool} from './shared-pool.js';
 
 export interface Pooled { release: (closed?: boolean) => unknown }
 
+/** Its event `acquire` passes an internal object, and its query methods do not call getConnection. */
+export const isMariadbPool = (pool: object): boolean => can(pool, 'getConnection', 'activeConnections');
+
 function route(pool: object, method: string, shared: SharedPool): SharedPool {
   // The application may have bound or promisified the method before it was patched.
-  (pool as Partial<EventEmitter>).on?.('acquire', (connection: object) => shared.watch(connection));
+  if (!isMariadbPool(pool)) {
+    (pool as Partial<EventEmitter>).on?.('acquire', (connection: object) => shared.watch(connection));
+  }
   patch(pool, method, (original, args) => {
     if (args[0] && typeof args[0] !== 'function') return original(...args);  // Selects another pool of a cluster.
     const callback = args[0] as Callback | undefined;
@@ -76,4 +83,15 @@ export function shareMysqlPool(pool: {getConnection: Method}, callbacks: boolean
     return {connection, release: () => { releaseToMysqlPool(connection); }};
   });
   return route(pool, 'getConnection', shared);
+}
+
+/** A pool of the package mariadb, which Prisma uses. Only scopes support it. */
+export function shareMariadbPool(pool: {getConnection: Method}): SharedPool {
+  for (const method of ['query', 'execute', 'batch', 'importFile']) {
+    patch(pool, method, (original, args) => {
+      const error = checkBypass(sqlIn(args[0]) ?? method, false);
+      return error ? Promise.reject(error) : original(...args);
+    });
+  }
+  return shareMysqlPool(pool, false);
 }

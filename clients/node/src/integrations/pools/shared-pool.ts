@@ -5,10 +5,11 @@ import {lentOutside, refusing, type Recipient} from '../../drivers/borrower.js';
 import {driverOf} from '../../drivers/drivers.js';
 import {makeHandle} from '../../drivers/handle.js';
 import type {Enlistments} from '../../transaction/enlistments.js';
-import type {Member} from '../../transaction/member.js';
+import type {Opening} from '../../transaction/member.js';
 import type {Transaction} from '../../transaction/transaction.js';
 import {invalid} from '../../values/errors.js';
 import {currentScope, findScope, unscoped, type Scope} from '../../values/scope.js';
+import {observeStatement} from './bypass.js';
 import {Waiters} from './waiters.js';
 
 const transactions = new WeakMap<object, Transaction>();
@@ -19,13 +20,17 @@ export const transactionOf = (connection: unknown): Transaction | undefined => t
 export class SharedPool implements Pool {
   readonly attachments: Pool['attachments'] = new Map();
   readonly waiters = new Waiters();
+  /** Scopes use it, so its ordinary checkouts are observed. */
+  managed = false;
+  /** A client with safeguards manages it. */
+  safeguards = false;
   readonly isExhausted = (): boolean => this.waiters.exhausted;
 
   constructor(readonly lease: () => Promise<Lease>, readonly isolation?: string) {}
 
   /** Returns a handle inside a transaction, and undefined outside. */
   borrow(): Promise<object> | undefined {
-    const lent = (currentScope()?.opening as Member | undefined)?.lend(this);
+    const lent = (currentScope()?.opening as Opening | undefined)?.lend?.(this);
     if (lent) return lent;
     const current = currentScope() as Scope<Enlistments> | undefined;
     const use = current?.unavailable?.get(this);
@@ -41,7 +46,7 @@ export class SharedPool implements Pool {
 
   /** Whether the running code is in a transaction whose checkouts share one connection of this pool. */
   isShared(): boolean {
-    return (currentScope()?.opening as Member | undefined)?.stage !== 'opening' && this.#scope() !== undefined;
+    return (currentScope()?.opening as Opening | undefined)?.stage !== 'opening' && this.#scope() !== undefined;
   }
 
   /** As `borrow`, but uses the pool's own method outside a transaction. */
@@ -61,12 +66,14 @@ export class SharedPool implements Pool {
 
   /** Makes a connection that is lent outside a transaction refuse statements from inside one. */
   watch(connection: object): object {
-    const driver = this.attachments.size > 0 ? driverOf(connection) : undefined;
-    if (driver) lentOutside.set(driver.connection, this.#refuseInside);
+    const driver = this.attachments.size > 0 || this.managed ? driverOf(connection) : undefined;
+    if (!driver) return connection;
+    lentOutside.set(driver.connection, (sql) => (this.attachments.size > 0 ? this.#refuseInside() : undefined) ??
+      (this.managed && sql !== undefined ? observeStatement(driver, sql, this.safeguards) : undefined));
     return connection;
   }
 
-  readonly #refuseInside = (): Recipient | undefined => {
+  #refuseInside(): Recipient | undefined {
     const state = this.#scope()?.enlistments.state;
     return state && refusing(() => {
       const error = invalid(`this connection was checked out outside transaction ${state.gtrid} and is not part of ` +
@@ -75,7 +82,7 @@ export class SharedPool implements Pool {
       if (!state.ended) state.doom('CLIENT_ROLLBACK', error);
       return error;
     });
-  };
+  }
 
   /** The transaction of another client is found too, so that it can refuse the pool. */
   #scope(): Scope<Enlistments> | undefined {

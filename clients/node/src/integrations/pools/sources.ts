@@ -1,9 +1,9 @@
 // Recognizes pools and framework instances by their methods, so that this package imports none of them.
 import {invalid} from '../../values/errors.js';
-import {takesCallbacks} from '../../values/library-internals.js';
+import {mysql2Checkouts, takesCallbacks} from '../../values/library-internals.js';
 import {can, patch} from '../../values/patch.js';
 import {inLocalCall} from '../../values/scope.js';
-import {shareMysqlPool, sharePgPool} from './driver-pools.js';
+import {isMariadbPool, shareMariadbPool, shareMysqlPool, sharePgPool} from './driver-pools.js';
 import {shareKnex} from './knex.js';
 import {shareSequelize} from './sequelize.js';
 import {SharedPool} from './shared-pool.js';
@@ -43,7 +43,7 @@ function share(source: object): SharedPool | undefined {
   if (can(pool, 'getConnection', 'promise')) return poolOf(pool);  // mysql2/promise.
   const namespace = namespaceOf(source);
   if (namespace) return poolOf(namespace);
-  if (can(source, 'getConnection', 'activeConnections')) {
+  if (isMariadbPool(source)) {
     throw invalid('query() on a pool of the package mariadb cannot be guarded: pass a pool of mysql2');
   }
   if (can(source, 'getConnection')) return shareMysqlPool(source as never, takesCallbacks(source));
@@ -54,10 +54,30 @@ const mariadbPools = new WeakMap<object, SharedPool>();
 
 /** Lets the members of scopes check out from the source's pool. Undefined if it has none. */
 export function manage(source: object): SharedPool | undefined {
-  if (!can(source, 'getConnection', 'activeConnections')) return poolOf(source);
-  // A pool of the package mariadb, which Prisma uses. Members need only its getConnection.
-  if (!mariadbPools.has(source)) mariadbPools.set(source, shareMysqlPool(source as never, false));
-  return mariadbPools.get(source);
+  if (isMariadbPool(source) && !mariadbPools.has(source)) mariadbPools.set(source, shareMariadbPool(source as never));
+  const pool = sharedPoolOf(source);
+  if (pool) pool.managed = true;
+  return pool;
+}
+
+export const sharedPoolOf = (source: object): SharedPool | undefined => mariadbPools.get(source) ?? poolOf(source);
+
+interface Lender {
+  readonly totalCount?: number;
+  readonly idleCount: number;
+  readonly using?: number;
+  numUsed?(): number;
+}
+
+/** Whether a pool, or the pool of a framework instance, has lent a connection. */
+export function hasCheckouts(source: object | undefined): boolean {
+  if (!source) return false;
+  const lender = source as Lender & Record<string, object | undefined>;
+  if (lender.totalCount !== undefined) return lender.totalCount > lender.idleCount;
+  if ((lender.numUsed?.() ?? lender.using ?? mysql2Checkouts(source)) > 0) return true;
+  // The steps from Knex, Sequelize, TypeORM and mysql2/promise to their pools.
+  return hasCheckouts(lender.pool ?? lender.master ?? lender.write ??
+    lender.connectionManager ?? lender.driver ?? lender.client);
 }
 
 /** Undefined if `source` is neither a pool nor a framework instance. */

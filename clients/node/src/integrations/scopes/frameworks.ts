@@ -23,6 +23,9 @@ export type TransactionOf<Source> =
 type Work = (transaction: object) => Promise<void>;
 
 export interface Framework {
+  readonly kind: 'prisma' | 'mikro-orm' | 'kysely' | 'sequelize' | 'typeorm' | 'knex' | 'drizzle' | 'driver';
+  /** The source is a transaction object or a connection, as only the test mode allows. */
+  readonly inTransaction: boolean;
   /** Commits if `work` resolves, and rolls back if it rejects. `committed` reports the scope's outcome to hooks. */
   run(work: Work, options: object | undefined, committed: () => boolean): unknown;
   /** Runs `work` without a connection, if the framework has a context that must apply even then. */
@@ -44,6 +47,8 @@ export interface Participant {
   readonly source: object;
   readonly framework: Framework;
   readonly options: object | undefined;
+  /** Called with the framework's transaction object, before the application receives it. */
+  readonly onOpen?: (transaction: object) => void;
 }
 
 export type Body<T> = (transactions: Record<string, object>, tx: Transaction) => T | PromiseLike<T>;
@@ -70,7 +75,12 @@ function interactively(db: Methods<'$transaction'>, work: (tx: object) => unknow
       interactively(tx, inner as Work, innerOptions) :
       Promise.reject(invalid('$transaction([...]) would commit independently of the scope: await the calls one after ' +
         'another, or pass a function'));
-    return work(new Proxy(tx, {get: (_, name): unknown => name === '$transaction' ? nest : Reflect.get(tx, name)}));
+    const own = {$transaction: nest};
+    const holder = (name: string | symbol): object => name === '$transaction' ? own : tx;
+    return work(new Proxy(tx, {
+      get: (_, name): unknown => Reflect.get(holder(name), name),
+      set: (_, name, value) => Reflect.set(holder(name), name, value),
+    }));
   }, options);
 }
 
@@ -78,7 +88,7 @@ function kysely(db: Methods<'transaction' | 'executeQuery'> & {isTransaction?: b
   type Builder = Methods<'execute'> & Record<'setIsolationLevel' | 'setAccessMode', (value: string) => Builder>;
   const raw = (sql: string): unknown =>
     db.executeQuery({sql, parameters: [], query: {kind: 'RawNode', sqlFragments: [sql], parameters: []}});
-  return {run: (work, options = {}) => {
+  return {kind: 'kysely', inTransaction: db.isTransaction === true, run: (work, options = {}) => {
     checkOptions('transactionOptions', options, {isolationLevel: 'string', accessMode: 'string'});
     if (db.isTransaction) return inSavepoint(raw, () => work(db));
     const {isolationLevel, accessMode} = options as Record<string, string | undefined>;
@@ -91,7 +101,7 @@ function kysely(db: Methods<'transaction' | 'executeQuery'> & {isTransaction?: b
 function sequelize(db: Methods<'transaction'>, parent?: object): Framework {
   let hooks = false;
   return {
-    owner: db, hasHooks: () => hooks,
+    kind: 'sequelize', inTransaction: parent !== undefined, owner: db, hasHooks: () => hooks,
     run: (work, options, committed) => db.transaction({transaction: parent, ...options},
       (transaction: Methods<'afterCommit'>) => {
         // Sequelize calls these hooks even if COMMIT has failed.
@@ -110,6 +120,7 @@ function typeorm(manager: Methods<'transaction'>, owner: {subscribers: readonly 
   const hooks = owner.subscribers.some((one) => can(one, 'afterTransactionCommit') ||
     can(one, 'afterTransactionRollback'));
   return {
+    kind: 'typeorm', inTransaction: Boolean((manager as {queryRunner?: object}).queryRunner),
     owner, hasHooks: () => hooks, hooksUseConnection: hooks, flushes: true,
     run: (work, options = {}) => {
       checkOptions('transactionOptions', options, {isolationLevel: 'string'});
@@ -119,11 +130,12 @@ function typeorm(manager: Methods<'transaction'>, owner: {subscribers: readonly 
   };
 }
 
-type EntityManager =
+type EntityManager = {readonly global?: boolean} &
   Methods<'transactional' | 'flush' | 'getTransactionContext' | 'setTransactionContext' | 'resetTransactionContext'>;
 
 function mikroOrm(em: EntityManager, nested: boolean): Framework {
   return {
+    kind: 'mikro-orm', inTransaction: !em.global && Boolean(em.getTransactionContext()),
     hasHooks: () => true, flushes: true,
     run: (work, options) => {
       const enclosing = nested && em.getTransactionContext();
@@ -147,7 +159,7 @@ const sendOn = (connection: Connection) => async (sql: string): Promise<unknown>
   await (connection.promise?.() ?? connection).query(sql);
 
 function pool(owner: object, checkOut: () => unknown, postgres: boolean): Framework {
-  return {owner, run: async (work, options = {}) => {
+  return {kind: 'driver', inTransaction: false, owner, run: async (work, options = {}) => {
     checkOptions('transactionOptions', options, {isolation: 'string', readOnly: 'boolean'});
     const {isolation, readOnly} = options as {isolation?: Isolation; readOnly?: boolean};
     checkIsolation(isolation);
@@ -176,11 +188,14 @@ export function refusePostgresJs(call: string, source: unknown): void {
     'for Drizzle');
 }
 
-export function frameworkOf(resource: string, source: unknown, testMode: boolean, nested = false): Framework {
-  refusePostgresJs('scope', source);
+/** Undefined if the source is not supported. */
+export function recognize(source: unknown, testMode: boolean, nested = false): Framework | undefined {
   const db = Object(source) as Methods<'$transaction' | 'transactional' | 'transaction' | 'connect' | 'getConnection'> &
     Record<'client' | '$client' | 'sequelize' | 'dataSource' | 'connection', object | undefined>;
-  if (can(db, '$transaction')) return {run: (work, options) => interactively(db, work, options)};
+  if (can(db, '$transaction')) {
+    const inTransaction = !can(db, '$connect');
+    return {kind: 'prisma', inTransaction, run: (work, options) => interactively(db, work, options)};
+  }
   if (can(db, 'transactional')) return mikroOrm(db as never, nested && !testMode);
   if (can(db, 'selectFrom')) return kysely(db as never);
   if (can(db, 'getQueryInterface')) return sequelize(db);
@@ -191,13 +206,23 @@ export function frameworkOf(resource: string, source: unknown, testMode: boolean
   if (can(db, 'transaction')) {
     const knex = can(db.client, 'queryCompiler');
     const owner = knex ? db : db.$client;
-    return {owner, run: (work, options) => db.transaction(work, options), hasHooks: () => knex};
+    return {
+      kind: knex ? 'knex' : 'drizzle', inTransaction: can(db, 'rollback'), owner, hasHooks: () => knex,
+      run: (work, options) => db.transaction(work, options),
+    };
   }
   if ('totalCount' in db) return pool(db, () => db.connect(), true);
   if (can(db, 'getConnection')) {
     return pool(db, () => takesCallbacks(db) ? promisify(db.getConnection).call(db) : db.getConnection(), false);
   }
-  if (testMode && can(db, 'query')) return {run: (work) => inSavepoint(sendOn(db as never), () => work(db))};
+  if (!testMode || !can(db, 'query')) return undefined;
+  return {kind: 'driver', inTransaction: true, run: (work) => inSavepoint(sendOn(db as never), () => work(db))};
+}
+
+export function frameworkOf(resource: string, source: unknown, testMode: boolean, nested = false): Framework {
+  refusePostgresJs('scope', source);
+  const framework = recognize(source, testMode, nested);
+  if (framework) return framework;
   throw invalid(`scope: the source for ${resource} is not supported; pass an instance of Prisma, Drizzle, Knex, ` +
     "Kysely, TypeORM or Sequelize, MikroORM's entity manager, or a pool of pg or mysql2. A single connection " +
     'works only in the test mode');

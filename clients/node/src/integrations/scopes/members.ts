@@ -95,7 +95,9 @@ export class Members<T> {
 
   readonly #callBody: Body<T> = (transactions, tx) => {
     const objects = new Map(currentScope()?.objects);
-    for (const {resource, source} of this.participants) objects.set(source, transactions[resource] as object);
+    for (const {resource, source} of this.participants) {
+      objects.set(source, {resource, transaction: transactions[resource] as object});
+    }
     // A query builder runs when it is awaited, which must happen in this context.
     return within({objects}, async () => await this.body(transactions, tx));
   };
@@ -143,6 +145,7 @@ export class Members<T> {
       try {
         member.start();
         if (!member.branch) throw notManaged(resource);
+        participant.onOpen?.(transaction);
         await this.#nest(tx, index + 1);
         member.stage = 'returned';
       } catch (error) {

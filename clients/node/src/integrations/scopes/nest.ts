@@ -1,33 +1,45 @@
 // An adapter for @nestjs-cls/transactional, whose transactions are scopes. It imports nothing from NestJS.
-import {AsyncLocalStorage} from 'node:async_hooks';
 import {checkResourceName} from '../../branch/local-sql.js';
 import {invalid} from '../../values/errors.js';
 import {checkOptions} from '../../values/options.js';
-import {can} from '../../values/patch.js';
+import {can, patch, type Method} from '../../values/patch.js';
 import {currentScope, outside} from '../../values/scope.js';
+import {runningScope} from '../pools/bypass.js';
 import type {TransactionOf} from './frameworks.js';
-import type {ScopeOptions, ScopeWork, Sources} from './scope.js';
+import {ORDINARY, type ScopeOptions, type ScopeWork, type Sources} from './scope.js';
 
 interface ScopeRunner {
   scope(sources: Sources, work: ScopeWork<Sources, unknown>, options?: ScopeOptions): Promise<unknown>;
+  manage(source: object): unknown;
+}
+
+interface Host { isTransactionActive(): boolean }
+
+/** The options of the framework's transaction, as in `transactionOptions`, and one of Assent. */
+export interface NestTransactionOptions {
+  /** With safeguards, a transaction that begins on MariaDB or MySQL needs this to become global later. */
+  readonly distributed?: boolean;
+  readonly [option: string]: unknown;
 }
 
 export interface NestAdapterOptions {
   client: ScopeRunner;
+  /** The class `TransactionHost`, whose methods the adapter wraps to see the propagation. */
+  host: {readonly prototype: Host};
   /** The database's name in the agents' configuration. */
   resource: string;
   /** The injection token of a source of `client.scope`, such as TypeORM's `DataSource`. */
   sourceToken: unknown;
-  /** The default options of the framework's transaction, as in `transactionOptions`. */
-  defaultTxOptions?: object;
+  defaultTxOptions?: NestTransactionOptions;
 }
 
-type Wrap<Tx> = (options: object, work: () => Promise<unknown>, setTx: (tx?: Tx) => void) => Promise<unknown>;
+type Wrap<Tx> =
+  (options: NestTransactionOptions, work: () => Promise<unknown>, setTx: (tx?: Tx) => void) => Promise<unknown>;
 
 /** A `TransactionalAdapter`. Use it as the type argument of `TransactionHost`. */
 export interface NestAdapter<Source extends object> {
   readonly connectionToken: unknown;
-  readonly defaultTxOptions?: object;
+  readonly defaultTxOptions?: NestTransactionOptions;
   readonly optionsFactory: (source: Source) => {
     wrapWithTransaction: Wrap<TransactionOf<Source>>;
     wrapWithNestedTransaction: Wrap<TransactionOf<Source>>;
@@ -35,36 +47,51 @@ export interface NestAdapter<Source extends object> {
   };
 }
 
+const adapted = new WeakSet();
+
+/** The plugin does not tell its adapter the propagation, and does not know of scopes or of other plugins. */
+function followPropagations(host: object): void {
+  if (adapted.has(host)) return;
+  adapted.add(host);
+  patch(host, 'withoutTransaction', (original, args) => outside(() => original(...args)));
+  patch(host, 'withTransaction', (original, args, receiver) => {
+    const [propagation] = args;
+    if (propagation === 'REQUIRES_NEW') return outside(() => original(...args));
+    if (!runningScope()) return original(...args);
+    if (propagation === 'SUPPORTS') return (args.find((one) => typeof one === 'function') as Method)();
+    if (propagation === 'NEVER' && !(receiver as Host).isTransactionActive()) {
+      throw invalid('a method with Propagation.Never was called inside a transaction: wrap the call in outside()');
+    }
+    return original(...args);
+  });
+}
+
 /** Makes `@Transactional()` run as a scope on one resource. Use one adapter, and one plugin, for each database. */
 export function nestAdapter<Source extends object>(options: NestAdapterOptions): NestAdapter<Source> {
   checkOptions('nestAdapter', options,
-    {client: 'object', resource: 'string', sourceToken: 'any', defaultTxOptions: 'object'});
-  const {client, resource, sourceToken, defaultTxOptions} = options;
-  if (!can(client, 'scope') || !resource || !sourceToken) {
-    throw invalid('nestAdapter: pass client, resource and sourceToken');
+    {client: 'object', host: 'function', resource: 'string', sourceToken: 'any', defaultTxOptions: 'object'});
+  const {client, host, resource, sourceToken, defaultTxOptions} = options;
+  if (!can(client, 'scope') || !can(host, 'getInstance') || !resource || !sourceToken) {
+    throw invalid('nestAdapter: pass client, resource, sourceToken, and the class TransactionHost as host');
   }
   checkResourceName(resource);
-  // The plugin does not tell its adapter the propagation. It begins a transaction inside one of its own only if that
-  // must be independent.
-  const calls = new AsyncLocalStorage<{running: boolean}>();
-  const inOwnTransaction = (): boolean => calls.getStore()?.running === true;
+  followPropagations(host.prototype);
   return {connectionToken: sourceToken, defaultTxOptions, optionsFactory: (source) => {
     type Tx = TransactionOf<Source>;
-    const wrap: Wrap<Tx> = (given, work, setTx) => {
-      const call = {running: true};
-      return client.scope({[resource]: source}, (transactions) => {
-        setTx(transactions[resource] as Tx);
-        return calls.run(call, work);
-      }, Object.keys(given).length > 0 ? {transactionOptions: {[resource]: given}} : {})
-        .finally(() => { call.running = false; });
-    };
+    client.manage(source);
+    const wrap: Wrap<Tx> = ({distributed, ...given}, work, setTx) => client.scope({[resource]: source}, (all) => {
+      setTx(all[resource] as Tx);
+      return work();
+    }, {
+      ...!distributed && {[ORDINARY]: true},
+      ...Object.keys(given).length > 0 && {transactionOptions: {[resource]: given}},
+    });
     const plain = can(source, 'createQueryRunner') ? (source as {manager?: object}).manager : source;
     return {
-      wrapWithTransaction: (...args) => inOwnTransaction() ? outside(() => wrap(...args)) : wrap(...args),
+      wrapWithTransaction: wrap,
       wrapWithNestedTransaction: wrap,
       // In `client.scope`, a service without the decorator takes part too.
-      getFallbackInstance: () =>
-        ((inOwnTransaction() ? undefined : currentScope()?.objects?.get(source)) ?? plain) as Tx,
+      getFallbackInstance: () => (currentScope()?.objects?.get(source)?.transaction ?? plain) as Tx,
     };
   }};
 }

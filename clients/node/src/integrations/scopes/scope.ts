@@ -2,19 +2,20 @@
 import {TRANSACTION_OPTIONS, type Attempt, type TransactionOptions} from '../../api/client.js';
 import {join} from '../../api/join.js';
 import {checkConnections, type Connections} from '../../branch/connections.js';
-import {currentLevel, Level} from '../../branch/level.js';
 import type {Links} from '../../branch/links.js';
 import {checkResourceName} from '../../branch/local-sql.js';
 import {checkBeginValues} from '../../transaction/begin-options.js';
 import type {Enlistments} from '../../transaction/enlistments.js';
 import type {Transaction} from '../../transaction/transaction.js';
-import {AssentError, invalid} from '../../values/errors.js';
+import {invalid} from '../../values/errors.js';
 import {checkOptions, isArray} from '../../values/options.js';
-import {findScope, nestedTransaction, within} from '../../values/scope.js';
-import {Deadline} from '../../values/time.js';
-import {manage} from '../pools/sources.js';
+import {findScope, nestedTransaction} from '../../values/scope.js';
+import {inPlainTransaction} from '../pools/plain-transactions.js';
 import {frameworkOf, type Participant, type TransactionOf} from './frameworks.js';
+import {checkFirstUse, manageSource} from './managed-sources.js';
 import {Members} from './members.js';
+import {runNested} from './nested.js';
+import {withSavepoints} from './own-transactions.js';
 
 /** By resource: an instance of a supported framework, or a pool of pg or mysql2. */
 export type Sources = Readonly<Record<string, object>>;
@@ -39,6 +40,9 @@ export interface ScopeOptions<Of extends Sources = Sources>
   /** With `key`: a digest of the request. The same key with another fingerprint is refused. */
   fingerprint?: string | undefined;
 }
+
+/** @internal Marks the options of a framework's ordinary transaction, which is not declared as distributed. */
+export const ORDINARY = Symbol('assent.ordinary');
 
 const OPTIONS = {
   ...Object.fromEntries(Object.entries(TRANSACTION_OPTIONS)
@@ -71,25 +75,6 @@ function checkNested({enlistments: {promotion, state}}: Transaction, options: Sc
   }
 }
 
-async function runNested<T>(tx: Transaction, participants: readonly Participant[], work: ScopeWork<Sources, T>,
-  {signal, timeoutMs}: ScopeOptions): Promise<T> {
-  const {operations, state} = tx.enlistments;
-  const deadline = new Deadline(timeoutMs || Infinity);
-  const checkLimits = (): void => {
-    signal?.throwIfAborted();
-    if (deadline.left === 0) throw new AssentError('ABORTED', 'the nested scope took longer than timeoutMs');
-  };
-  const run = async (): Promise<T> => {
-    const level = new Level(state, currentLevel(state));
-    for (const {framework} of participants) if (framework.flushEnclosing) await framework.flushEnclosing();
-    return within({level}, () => new Members(participants, work, level).workNested(tx, level, checkLimits));
-  };
-  // As an operation it prevents the commit while it runs. Its failure must not.
-  const [settled] = await operations.run('a nested scope', () => Promise.allSettled([run()]));
-  if (settled.status === 'rejected') throw settled.reason;
-  return settled.value;
-}
-
 /** In a fixed order, so that scopes cannot deadlock on two exhausted pools. */
 function participantsOf(links: Links, sources: Sources, {transactionOptions = {}}: ScopeOptions, nested: boolean):
   Participant[] {
@@ -103,9 +88,20 @@ function participantsOf(links: Links, sources: Sources, {transactionOptions = {}
     checkResourceName(resource);
     const source = sources[resource] as object;
     const framework = frameworkOf(resource, source, links.testMode, nested);
-    if (framework.owner && !links.testMode) manage(framework.owner);
-    return {resource, source, framework, options: transactionOptions[resource]};
+    const participant = {resource, source, framework, options: transactionOptions[resource]};
+    return links.safeguards.on ? withSavepoints(participant) : participant;
   });
+}
+
+function checkNotInPlainTransaction(links: Links, participants: readonly Participant[]): void {
+  // A test passes its own transaction, and the scope takes part in that.
+  if (links.testMode && participants.some(({framework}) => framework.inTransaction)) return;
+  if (inPlainTransaction() && links.safeguards.apply(
+    'client.scope has begun inside a transaction of a framework or a driver, and commits independently of it')) {
+    throw invalid('scope: it would commit independently of the enclosing transaction of a framework or a driver: ' +
+      'make that one a scope too (in NestJS, use nestAdapter), or wrap the call in outside()');
+  }
+  if (links.safeguards.on) for (const participant of participants) checkFirstUse(participant);
 }
 
 /** @internal `attempt` runs a transaction, and repeats it as the options allow. */
@@ -118,6 +114,8 @@ export async function runScope<T>(links: Links,
   const [context, key] = [options.context, options.key].map(valueOf);
   const enclosing = context === undefined ? enclosingTransaction(links) : undefined;
   const participants = participantsOf(links, sources, options, enclosing !== undefined);
+  checkNotInPlainTransaction(links, participants);
+  for (const {source, framework} of participants) manageSource(links, source, framework);
   if (enclosing) {
     checkNested(enclosing, options);
     return runNested(enclosing, participants, work, options);
@@ -136,7 +134,10 @@ export async function runScope<T>(links: Links,
   return attempt({...options, localFirst: true}, () => {
     const members = new Members(participants, work);
     return {
-      work: (tx) => members.work(tx),
+      work: (tx) => {
+        if (links.safeguards.on && ORDINARY in options) tx.enlistments.promotion?.markOrdinary();
+        return members.work(tx);
+      },
       finish: async (run) => 'result' in run ? members.succeed().then(() => run) :
         {...run, error: await members.fail(run.error)},
     };

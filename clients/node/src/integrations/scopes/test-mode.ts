@@ -2,10 +2,12 @@
 import {inspect} from 'node:util';
 import {isolationIn} from '../../branch/guards/sql.js';
 import type {Level} from '../../branch/level.js';
+import type {Stage} from '../../transaction/member.js';
 import {otherModes} from '../../transaction/nested-member.js';
 import type {Transaction} from '../../transaction/transaction.js';
 import {invalid} from '../../values/errors.js';
 import {deferred, ignore} from '../../values/patch.js';
+import {within} from '../../values/scope.js';
 import {frameworkOf, type Body, type Participant} from './frameworks.js';
 
 interface Open {
@@ -41,10 +43,20 @@ function checkFits(inner: Participant, outer: Participant): void {
 /** Runs `work` in the framework's transaction for this level. */
 async function runIn(tx: Transaction, level: Level | undefined, participant: Participant,
   work: (transaction: object) => Promise<void>, committed: () => boolean): Promise<unknown> {
-  if (!level) return participant.framework.run(work, participant.options, committed);
-  const outer = enclosing(tx, level.parent, participant);
-  checkFits(participant, outer.participant);
-  return frameworkOf(participant.resource, await outer.transaction, true).run(work, undefined, committed);
+  const outer = level && enclosing(tx, level.parent, participant);
+  if (outer) checkFits(participant, outer.participant);
+  const framework = outer ? frameworkOf(participant.resource, await outer.transaction, true) : participant.framework;
+  const opening = {stage: 'opening' as Stage};
+  const staged = async (transaction: object): Promise<void> => {
+    opening.stage = 'running';
+    participant.onOpen?.(transaction);
+    await work(transaction).catch((error: unknown) => {
+      opening.stage = 'threw';
+      throw error;
+    });
+    opening.stage = 'returned';
+  };
+  return within({opening}, async () => await framework.run(staged, outer ? undefined : participant.options, committed));
 }
 
 /** If the enclosing level has not named the resource, it gets a transaction that stays open until the level ends. */

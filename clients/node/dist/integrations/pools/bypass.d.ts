@@ -1,0 +1,10 @@
+import { type Recipient } from '../../drivers/borrower.js';
+import type { Driver } from '../../drivers/driver.js';
+import type { Enlistments } from '../../transaction/enlistments.js';
+import { type Scope } from '../../values/scope.js';
+/** The innermost call of `client.scope` that the running code is in. */
+export declare function runningScope(): Scope<Enlistments> | undefined;
+/** Returns the error for a statement that must not run, and then prevents the commit. */
+export declare function checkBypass(sql: string, postgres: boolean): Error | undefined;
+/** Sees each statement on an ordinary checkout. Undefined: it runs as usual. */
+export declare function observeStatement(driver: Driver, sql: string, safeguards: boolean): Recipient | undefined;
