@@ -7,7 +7,7 @@ const {createInterface} = require('node:readline');
 const {setTimeout: sleep} = require('node:timers/promises');
 const mysql = require('mysql2/promise');
 const pg = require('pg');
-const {Client, currentTransaction, decimal} = require('../../../../clients/node');
+const {Client, currentTransaction, decimal, outside} = require('../../../../clients/node');
 
 const SCOPES = process.argv[2] === 'scope';
 const PATIENCE_MS = 60000;
@@ -15,7 +15,7 @@ const KINDS = {ABORTED: 'aborted', UNKNOWN_OUTCOME: 'unknown', ATOMICITY_VIOLATE
 
 const lines = createInterface({input: process.stdin})[Symbol.asyncIterator]();
 const outsideBodies = AsyncResource.bind((work) => work());
-let client, connections, cancellation, lastError, lock, pooled, task, view;
+let client, connections, cancellation, lastError, lock, newPool, pooled, task, view;
 let scope;  // The arguments of the innermost scope's function.
 let late = new Set();  // The resources that their first query enlists.
 
@@ -60,21 +60,22 @@ async function disconnect() {
 
 const commands = {
   async connect({coordinators, agents, postgresql, mariadb, work_ms: executeForMs, promote_ms: promoteForMs, tls, pool,
-    lend}) {
+    lend, safeguards = SCOPES}) {
     await disconnect();
     client = new Client({
-      ...coordinators.length > 0 && {coordinators, agents}, executeForMs, promoteForMs,
+      ...coordinators.length > 0 && {coordinators, agents}, executeForMs, promoteForMs, safeguards,
       beginForMs: PATIENCE_MS, commitForMs: PATIENCE_MS,
       ...lend && {heldSessionsMax: lend.held_max, holdForMs: lend.hold_ms},
       ...tls && {tls: {ca: readFileSync(tls.ca_file), cert: readFileSync(tls.cert_file), key: readFileSync(tls.key_file)}},
     });
     pooled = pool || lend || SCOPES;
     const size = lend ? lend.size : pool ? 1 : 4;
-    connections = pooled ?
-      {bank_pg: new pg.Pool({connectionString: postgresql, max: size}),
-        bank_my: mysql.createPool({...mariadb, connectionLimit: size})} :
+    newPool = (resource) => resource === 'bank_pg' ? new pg.Pool({connectionString: postgresql, max: size}) :
+      mysql.createPool({...mariadb, connectionLimit: size});
+    connections = pooled ? {bank_pg: newPool('bank_pg'), bank_my: newPool('bank_my')} :
       {bank_pg: new pg.Client(postgresql), bank_my: await mysql.createConnection(mariadb)};
     for (const connection of Object.values(connections)) connection.on('error', () => {});  // The next query reports it.
+    if (SCOPES) for (const source of Object.values(connections)) client.manage(source);
     if (!pooled) await connections.bank_pg.connect();
   },
   async transaction({own, key, retry, serializable, one_phase: onePhase, local_first: localFirst, timeout_ms: timeoutMs,
@@ -183,6 +184,12 @@ const scopeCommands = {
   }),
   query(command) { return scope ? firstField(scope.handles[command.resource], command) : this.bypass(command); },
   bypass: (command) => borrow(command.resource, (connection) => firstField(connection, command)),
+  outside(command) { return outside(() => this.bypass(command)); },
+  second_pool(command) {
+    const pool = newPool(command.resource);
+    return client.scope({[command.resource]: pool}, (handles) => firstField(handles[command.resource], command))
+      .finally(() => pool.end());
+  },
   async end_locally({resource, commit}) { await scope.handles[resource][commit ? 'commit' : 'rollback'](); },
   spawn({resource}) {
     const handle = scope.handles[resource];
