@@ -16,10 +16,10 @@ const {from = '1', to = '2', amount = '50'} =
   parseArgs({options: {from: {type: 'string'}, to: {type: 'string'}, amount: {type: 'string'}}}).values;
 if (!/^[1-9]\d*$/.test(amount)) throw new Error(`the amount is ${amount}: pass a positive integer`);
 
-const client = new Client();
+const client = new Client({safeguards: true});
 const pools = {
-  bank_pg: new pg.Pool({connectionString: process.env.POSTGRESQL_URL}),
-  bank_my: mysql.createPool(process.env.MARIADB_URL),
+  bank_pg: client.manage(new pg.Pool({connectionString: process.env.POSTGRESQL_URL})),
+  bank_my: client.manage(mysql.createPool(process.env.MARIADB_URL)),
 };
 
 try {

@@ -8,10 +8,10 @@ const {DataTypes, Sequelize} = require('sequelize');
 const {STOCK_URL, STOCK_RESOURCE = 'stock', PORT = 8001} = process.env;
 if (!STOCK_URL) throw new Error('set STOCK_URL, such as mysql://app@127.0.0.1/stock');
 
-const client = new Client();  // Reads ASSENT_COORDINATORS and ASSENT_AGENTS.
-const database = new Sequelize(STOCK_URL, {
+const client = new Client({safeguards: true});  // Reads ASSENT_COORDINATORS and ASSENT_AGENTS.
+const database = client.manage(new Sequelize(STOCK_URL, {
   define: {timestamps: false, underscored: true}, logging: false, pool: {max: 16},
-});
+}));
 
 const Product = database.define('product', {
   sku: {type: DataTypes.STRING(64), primaryKey: true},

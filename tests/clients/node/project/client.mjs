@@ -12,6 +12,6 @@ export const client = new Client({
   coordinators: COORDINATORS.split(','),
   agents: {bank_pg: POSTGRESQL_AGENT, bank_my: MARIADB_AGENT},
   beginForMs: HANG_TIMEOUT_MS, commitForMs: HANG_TIMEOUT_MS, executeForMs: HANG_TIMEOUT_MS,
-  promoteForMs: HANG_TIMEOUT_MS,
+  promoteForMs: HANG_TIMEOUT_MS, safeguards: true,
   tls: TLS ? {ca: pem('ca'), cert: pem('client'), key: readFileSync(`${TLS}/client.key`)} : undefined,
 });
