@@ -29,6 +29,11 @@ _STATEMENT_WAIT = 1.0
 # Seconds for which a connection that has passed check_primary begins branches without it.
 _CHECK_INTERVAL = 1.0
 _next_check: "WeakKeyDictionary[Any, float]" = WeakKeyDictionary()
+_NOT_SUPPORTED = "0A000"
+_NOTIFY_REMEDY = (
+    "Send NOTIFY from an on_commit callback instead. If the trigger of a job queue such as "
+    "Procrastinate sends it, disable that trigger and let the workers poll: see \"Procrastinate\" "
+    "in Assent's docs/guides/django.md")
 
 
 def _diagnosis(error: BaseException, phase: Phase = Phase.STATEMENT) -> Diagnosis:
@@ -270,6 +275,9 @@ class OwnBranch:
     async def _not_prepared(self, verb: str, error: Exception) -> Aborted:
         lost, found = self.driver.closed(), _diagnosis(error, Phase.PREPARE)
         other_session = found.shows(self._steps.other_session_token)
+        if found.code == _NOT_SUPPORTED and "NOTIFY" in found.message:
+            # Frameworks raise the driver's error, so it has to carry the remedy.
+            error.args = (f"{found.message.rstrip()}\n{_NOTIFY_REMEDY}",)
         if not self._steps.tied_to_session:
             self.escaped = other_session or found.shows(self._steps.ended_token)
             if self.state is State.PREPARED:
