@@ -5,7 +5,7 @@ database, and commit() then commits all of them atomically.
     stock = create_engine(STOCK_URL, plugins=["assent"], assent_resource="stock")
     Session = sessionmaker(class_=assent.sqlalchemy.session_class(client),
                            binds={Order: orders, Reservation: stock})
-    with Session() as session:
+    with Session(distributed=True) as session:
         session.add_all([order, reservation])
         session.commit()
 
@@ -19,8 +19,8 @@ from sqlalchemy.orm import Session, scoped_session
 
 from ._integrations import starlette_responses
 from ._integrations.alchemy_errors import translating
-from ._integrations.sqlalchemy import dialect
-from ._integrations.sqlalchemy.scope import OwnScope, Settings
+from ._integrations.sqlalchemy import dialect, lifecycle
+from ._integrations.sqlalchemy.scope import Settings
 from ._integrations.sqlalchemy.session import ScopeSession, extend
 from .aio import AsyncClient
 from .client import Client
@@ -35,12 +35,14 @@ def session_class(client: Any, base: Any = Session, *, independent: Collection[A
                   early_hooks: bool = False, label: str = "", timeout: float = 0,
                   isolation: Optional[str] = None) -> Any:
     """Returns a subclass of `base` whose transactions are atomic across its engines. Inside an
-    Assent block or join, they become part of that transaction.
+    Assent block or join, they become part of that transaction. With the client's safeguards, so
+    they do inside `with Session.begin()` of another session. The subclass also takes the argument
+    `distributed`.
 
     client: a Client, or an AsyncClient if the class is the sync_session_class of an AsyncSession.
     independent: engines that commit separately, or only read.
-    early_hooks: inside a block or join, lets after_commit listeners run at commit(), although the
-        transaction may still roll back. By default such a commit() is refused.
+    early_hooks: inside another transaction, lets after_commit listeners run at commit(), although
+        that one may still roll back. By default such a commit() is refused.
     label, timeout, isolation: as in Client.transaction."""
     dialect.require_version()
     if not isinstance(client, (Client, AsyncClient)):
@@ -64,24 +66,17 @@ def transaction(session: Any) -> Any:
     if not isinstance(session, ScopeSession):
         raise InvalidArgument(f"session is {session!r}: pass a Session of session_class. For an "
                               "AsyncSession, pass this function to its run_sync()")
-    if not session.in_transaction():
-        session.begin()
-    found = session.assent_scope
-    assert found is not None
-    if isinstance(found, OwnScope):
-        return found.expose()
-    found.check_open()
-    return found.unit.public
+    return lifecycle.handle(session)
 
 
 def headers(session: Any) -> Dict[str, str]:
     """The headers that let another service join the session's transaction, which this promotes.
     For an AsyncSession: await session.run_sync(assent.sqlalchemy.headers)."""
-    handle = transaction(session)
+    found = transaction(session)
     session = session() if isinstance(session, scoped_session) else session
     with translating([]):
-        session.assent_scope.wait(handle._core.promote())
-    result: Dict[str, str] = handle.headers()
+        session.assent_scope.wait(found._core.promote())
+    result: Dict[str, str] = found.headers()
     return result
 
 

@@ -75,6 +75,8 @@ def headers() -> Dict[str, str]:
 class Handle:
     def __init__(self, core: Unit) -> None:
         self._core = core
+        # Tells an integration of each on_commit callback, so that a savepoint can withdraw it.
+        self._note_callback: Optional[Callable[[Callable[[], Any]], None]] = None
 
     @property
     def gtrid(self) -> str:
@@ -117,6 +119,8 @@ class Handle:
         if not callable(callback):
             raise InvalidArgument(f"callback is {callback!r}: pass a function")
         self._core.callbacks.append(callback)
+        if self._note_callback is not None:
+            self._note_callback(callback)
 
     @operation
     def set_result(self, value: Any) -> None:

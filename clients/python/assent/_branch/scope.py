@@ -6,9 +6,10 @@ import weakref
 from abc import ABC, abstractmethod
 from contextlib import contextmanager
 from contextvars import ContextVar
-from typing import Any, Container, ContextManager, Iterator, List, Optional, Set, Tuple
+from typing import Any, Container, Iterator, List, Optional, Set, Tuple
 
 from .._values import private
+from . import surroundings
 from .guard import Guard
 
 
@@ -80,10 +81,12 @@ def is_detached() -> bool:
     return _units.get(None) == ()
 
 
-def detached() -> ContextManager[None]:
+@contextmanager
+def detached() -> Iterator[None]:
     """Code in this block, and tasks created in it, do not belong to the surrounding transaction.
     A connection that is enlisted stays enlisted."""
-    return within(())
+    with within(()), surroundings.within(surroundings.Surroundings(object())):
+        yield
 
 
 @contextmanager

@@ -1,12 +1,13 @@
 """Follows a transaction into other threads, which do not inherit its context. Their writes would
 otherwise commit independently without any error."""
 import asyncio
+import functools
 import threading
 from concurrent.futures import Future, ThreadPoolExecutor
 from typing import Any, Callable, Optional, Tuple, Union
 from weakref import WeakKeyDictionary
 
-from . import scope
+from . import scope, surroundings
 from .patching import wrap_method
 
 Job = Union["asyncio.Task[Any]", "Future[None]"]
@@ -14,11 +15,19 @@ Worker = Union[Job, threading.Thread]
 
 _started_by: "WeakKeyDictionary[threading.Thread, scope.Scope]" = WeakKeyDictionary()
 _local = threading.local()
+_follows_surroundings = False
 
 
 def install_hooks() -> None:
     wrap_method(ThreadPoolExecutor, "submit", _submit)
     wrap_method(threading.Thread, "start", _start)
+
+
+def follow_surroundings() -> None:
+    """From now on, threads and jobs inherit the surroundings of the code that starts them. A job
+    then does not see what earlier jobs have left open in its thread."""
+    global _follows_surroundings
+    _follows_surroundings = True
 
 
 def starter() -> Optional[scope.Scope]:
@@ -44,6 +53,9 @@ def workers() -> Tuple[Worker, ...]:
 
 def _submit(original: Any, executor: Any, function: Callable[..., Any], /, *args: Any,
             **kwargs: Any) -> Any:
+    # InterpreterPoolExecutor pickles its jobs.
+    if _follows_surroundings and type(executor).__module__ != "concurrent.futures.interpreter":
+        function = functools.partial(_run_within, surroundings.current(), function)
     units = scope.units()
     if not units:
         return original(executor, function, *args, **kwargs)
@@ -63,9 +75,18 @@ def _submit(original: Any, executor: Any, function: Callable[..., Any], /, *args
         return original(executor, run)
 
 
+def _run_within(inherited: surroundings.Surroundings, function: Callable[..., Any], /, *args: Any,
+                **kwargs: Any) -> Any:
+    with surroundings.within(inherited):
+        return function(*args, **kwargs)
+
+
 def _start(original: Any, thread: threading.Thread, /, *args: Any, **kwargs: Any) -> Any:
     unit = scope.current()
     # AnyIO's workers receive the context of each job.
-    if unit is not None and not type(thread).__module__.startswith("anyio."):
-        _started_by[thread] = unit
+    if not type(thread).__module__.startswith("anyio."):
+        if unit is not None:
+            _started_by[thread] = unit
+        if _follows_surroundings:
+            surroundings.pass_to(thread)
     return original(thread, *args, **kwargs)

@@ -46,6 +46,7 @@ class TestModeCore(LocalFirstCore):
 
     async def lock(self, options: LockOptions) -> int:
         self.check_promotable()
+        self.locking = True
         return next(_fencing_tokens)
 
 

@@ -33,23 +33,27 @@ class SqlalchemyDriver(Driver):
                 "bank_my": URL.create("mysql+pymysql", login["user"], None, login["host"],
                                       login["port"], login["database"], {"ssl_disabled": "1"})}
         size = command.get("lend", {"size": 1 if command.get("pool") else 4})["size"]
-        self.engines = {
+        self.engines, self.second_engines = ({
             resource: create_engine(url, plugins=["assent"], assent_resource=resource,
                                     pool_size=size, max_overflow=0, pool_use_lifo=True)
-            for resource, url in urls.items()}
-        for engine in self.engines.values():
+            for resource, url in urls.items()} for _ in range(2))
+        for engine in (*self.engines.values(), *self.second_engines.values()):
             self.opened.callback(engine.dispose)
-        self.client = self.opened.enter_context(assent.Client(**client_options(command)))
+        self.client = self.opened.enter_context(assent.Client(
+            **client_options(command), safeguards=command.get("safeguards", True)))
 
-    def in_session(self, named: bool = True, **options: Any) -> str:
-        sessions = sessionmaker(class_=assent.sqlalchemy.session_class(self.client, **options))
+    def in_session(self, named: bool = True, distributed: bool = False, **options: Any) -> str:
+        sessions = sessionmaker(class_=assent.sqlalchemy.session_class(self.client, **options),
+                                distributed=distributed)
         with sessions.begin() as session:
             return str(self.body(session, named))
 
-    def do_transaction(self, own: List[str], **options: Any) -> None:
+    def do_transaction(self, own: List[str], ordinary: bool = False, declared: bool = False,
+                       **options: Any) -> None:
         named, given = is_named(options), {**run_options(**options), "local_first": True}
         if not (given["client_key"] or given["retry_for"]):
-            self.in_session(named, timeout=given["timeout"], isolation=given["isolation"])
+            self.in_session(named, declared or not ordinary, timeout=given["timeout"],
+                            isolation=given["isolation"])
             return
         with suppress(assent.AlreadyCommitted):
             self.client.run(lambda _: self.in_session(named), **given)
@@ -77,6 +81,13 @@ class SqlalchemyDriver(Driver):
         with self.engines[resource].begin() as connection:
             return first_field(connection, sql)
 
+    def do_outside(self, resource: str, sql: str) -> Optional[str]:
+        with assent.detached():
+            return self.do_bypass(resource, sql)
+
+    def do_second_pool(self, resource: str, sql: str) -> Optional[str]:
+        return first_field(self.bodies[-1].connection({"bind": self.second_engines[resource]}), sql)
+
     def do_end_locally(self, resource: str, commit: bool) -> None:
         connection = self.connection(resource).connection.driver_connection
         getattr(connection, "commit" if commit else "rollback")()
@@ -94,7 +105,7 @@ class SqlalchemyDriver(Driver):
         self.thread.submit(first_field, self.task_connection, sql).result()
 
     def do_on_commit(self, path: str) -> None:
-        if assent.current():  # A block or a join refuses the listener.
+        if assent.current() or len(self.bodies) > 1:  # An outer transaction refuses the listener.
             super().do_on_commit(path)
         else:
             event.listen(self.bodies[-1], "after_commit", lambda _: Path(path).touch())

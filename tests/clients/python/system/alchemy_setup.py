@@ -1,13 +1,15 @@
 """Engines and sessions for the tests of assent.sqlalchemy.session_class."""
 import asyncio
+import os
 import unittest
 from dataclasses import replace
 from typing import Any, Awaitable, Callable, Dict, List, Optional, Tuple
+from unittest import mock
 
 import assent
 import assent.sqlalchemy
 import sqlalchemy as sa
-from assent_testkit.clients import PATIENCE, async_client
+from assent_testkit.clients import PATIENCE, async_client, blocking_client
 from entries import EntriesTest, execute, require, wait_for_checkins
 from outage import stopped_server
 from sqlalchemy.orm import declarative_base, sessionmaker
@@ -23,6 +25,16 @@ def model(name: str) -> Any:
 
 
 Order, Stock = model("Order"), model("Stock")
+
+
+def write(session: Any, *rows: Any) -> None:
+    for row in rows:
+        session.add(row)
+        session.flush()
+
+
+def run(session: Any, table: Any, sql: str) -> Any:
+    return session.execute(sa.text(sql), bind_arguments={"mapper": table})
 
 
 @unittest.skipIf(sa.__version__.startswith("1."), "session_class needs SQLAlchemy 2")
@@ -98,6 +110,15 @@ class SessionsTest(EntriesTest):
                     await engine.dispose()
 
         asyncio.run(run())
+
+
+class SafeguardsTest(SessionsTest):
+    """All its clients have safeguards."""
+
+    def setUp(self) -> None:
+        self.enterContext(mock.patch.dict(os.environ, ASSENT_SAFEGUARDS="1"))
+        super().setUp()
+        self.client = self.enterContext(blocking_client(self.cluster))
 
 
 async def post(app: Any, path: str, headers: Optional[Dict[str, str]] = None) -> int:

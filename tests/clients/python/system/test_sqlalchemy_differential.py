@@ -6,12 +6,14 @@ import os
 import warnings
 from contextlib import nullcontext, suppress
 from typing import Any, Callable, ClassVar, Dict, List, Tuple
+from unittest import mock
 
 import assent
 import assent.sqlalchemy
 import sqlalchemy as sa
+from alchemy_nested_programs import NestedRun
 from alchemy_programs import TABLES, Run, generate, rows
-from alchemy_setup import SessionsTest
+from alchemy_setup import SafeguardsTest, SessionsTest
 from assent._compat.sqlalchemy.registered import _resources as registered_engines
 from assent.sqlalchemy import session_class
 from sqlalchemy.orm import Session
@@ -22,9 +24,8 @@ POSTGRESQL, MARIADB, SPLIT = ("psycopg",) * 2, ("pymysql",) * 2, ("psycopg", "py
 Drivers = Tuple[str, ...]
 
 
-class Differential(SessionsTest):
+class _Comparison(SessionsTest):
     maxDiff = None
-    plain: ClassVar[Dict[Drivers, List[Any]]] = {}
 
     def setUp(self) -> None:
         super().setUp()
@@ -49,6 +50,10 @@ class Differential(SessionsTest):
         with Session(binds=binds) as session:
             return [(trace, [rows(session, table, seed) for table in TABLES])
                     for seed, trace in zip(SEEDS, traces)]
+
+
+class Differential(_Comparison):
+    plain: ClassVar[Dict[Drivers, List[Any]]] = {}
 
     def expected(self, drivers: Drivers) -> List[Any]:
         if drivers not in self.plain:
@@ -128,3 +133,85 @@ class Differential(SessionsTest):
         found = self.observe(POSTGRESQL, lambda: [run(seed) for seed in SEEDS])
         self.assertTrue(any(one == other for one, other in zip(found, expected)))
         self.assertNotEqual(found, expected)
+
+
+class Nested(_Comparison, SafeguardsTest):
+    """The reference is SQLAlchemy's own way to nest a Session: on the outer one's connections."""
+
+    plain: ClassVar[Dict[Drivers, List[Any]]] = {}
+
+    def setUp(self) -> None:
+        super().setUp()
+        # An inner Session on a connection of its own would wait for the outer one's locks forever.
+        self.enterContext(mock.patch.dict(os.environ, PGOPTIONS="-c lock_timeout=10s"))
+
+    def expected(self, drivers: Drivers) -> List[Any]:
+        if drivers in self.plain:
+            return self.plain[drivers]
+        binds = self.binds(drivers, plugin=False)
+
+        def open_session(outer: Any) -> Any:
+            if outer is None:
+                return Session(binds=binds)
+            return Session(join_transaction_mode="create_savepoint",
+                           binds={table: outer.connection({"mapper": table}) for table in TABLES})
+
+        found = self.plain[drivers] = self.observe(
+            drivers, lambda: [NestedRun(open_session, seed).run() for seed in SEEDS])
+        self.assertTrue(any("IntegrityError" in trace and all(kept) for trace, kept in found))
+        return found
+
+    def run_all(self, client: Any, binds: Dict[Any, Any], block: Callable[[], Any] = nullcontext,
+                **options: Any) -> List[Any]:
+        cls, traces = session_class(client), []
+        for seed in SEEDS:
+            with block():
+                traces.append(NestedRun(lambda _: cls(binds=binds, **options), seed).run())
+        return traces
+
+    def compare(self, drivers: Drivers, client: Any, **options: Any) -> None:
+        expected, binds = self.expected(drivers), self.binds(drivers)
+        self.assertEqual(self.observe(drivers, lambda: self.run_all(client, binds, **options)),
+                         expected)
+
+    def test_one_database(self) -> None:
+        for drivers in (POSTGRESQL, MARIADB):
+            self.compare(drivers, self.offline)
+
+    def test_two_databases(self) -> None:
+        self.compare(SPLIT, self.client, distributed=True)
+
+    def test_two_databases_in_a_block(self) -> None:
+        self.compare(SPLIT, self.client, block=lambda: self.client.transaction(local_first=True))
+
+    def test_test_mode(self) -> None:
+        with assent.Client(self.nowhere, test_mode=True) as client:
+            self.compare(SPLIT, client, distributed=True)
+
+    def test_asyncio(self) -> None:
+        traces: List[Any] = []
+
+        async def main(client: Any, sessions: Any) -> None:
+            binds = {table: engine.sync_engine
+                     for table, engine in zip(TABLES, sessions.kw["binds"].values())}
+            traces.extend(await sessions().run_sync(
+                lambda _: self.run_all(client, binds, distributed=True)))
+
+        def run() -> List[Any]:
+            self.run_async(main)
+            return traces
+
+        self.assertEqual(self.observe(SPLIT, run), self.expected(SPLIT))
+
+    def test_nothing_survives_a_plain_transaction_around_them(self) -> None:
+        cls, binds = session_class(self.offline), self.binds(POSTGRESQL)
+
+        def run(seed: int) -> List[Any]:
+            with binds[TABLES[0]].connect() as connection, connection.begin() as plain:
+                with suppress(assent.Error):
+                    NestedRun(lambda _: cls(binds=binds), seed).run()
+                plain.rollback()
+            return []
+
+        self.assertEqual(self.observe(POSTGRESQL, lambda: [run(seed) for seed in SEEDS]),
+                         [([], [[], []])] * COUNT)

@@ -13,22 +13,12 @@ from urllib.parse import urlparse
 import assent
 import assent.sqlalchemy
 import sqlalchemy as sa
-from alchemy_setup import DRIVERS, Order, SessionsTest, Stock
+from alchemy_setup import DRIVERS, Order, SessionsTest, Stock, run, write
 from assent._compat.sqlalchemy.registered import _resources as registered_engines
 from assent.sqlalchemy import headers, session_class, transaction
 from assent_testkit.wiretap import Wiretap, cut
 from entries import SESSION_ID, execute, insert, require, sample
 from sqlalchemy import event, exc, orm
-
-
-def write(session: Any, *rows: Any) -> None:
-    for row in rows:
-        session.add(row)
-        session.flush()
-
-
-def run(session: Any, table: Any, sql: str) -> Any:
-    return session.execute(sa.text(sql), bind_arguments={"mapper": table})
 
 
 def hooks_of(session: Any) -> List[str]:

@@ -10,6 +10,7 @@ from sqlalchemy.engine.default import DefaultDialect
 
 from ..._transaction import running
 from ...errors import InvalidArgument
+from . import usage, watch
 from .member import KEY, info_of, membership_of
 from .solo import CLEAN
 
@@ -24,13 +25,19 @@ _PREFIX = "assent_"  # Of the driver's name, while the engine is being created.
 class ScopeDialect(_Base):  # type: ignore[misc]
     assent_resource = ""
 
+    def do_begin(self, pooled: Any) -> None:
+        super().do_begin(pooled)
+        watch.on_begin(self, pooled)
+
     def do_commit(self, pooled: Any) -> None:
+        watch.before_commit(self, pooled)
         if membership := membership_of(pooled):
             membership.scope.on_commit()
         else:
             super().do_commit(pooled)
 
     def do_rollback(self, pooled: Any) -> None:
+        watch.before_rollback(pooled)
         if membership := membership_of(pooled):
             membership.scope.on_rollback()
         elif not info_of(pooled).pop(CLEAN, False):
@@ -55,18 +62,21 @@ class ScopeDialect(_Base):  # type: ignore[misc]
 
     def _run(self, context: Any, execute: Callable[..., None], cursor: Any, sql: str,
              *parameters: Any) -> None:
-        membership = context and membership_of(context.root_connection.connection)
+        pooled = context and context.root_connection.connection
+        membership = membership_of(pooled)
         unit = running.unit() or running.starter()
         if unit is not None and not unit.shared.test_mode and not (
                 membership and membership.unit is unit):
-            raise unit.refuse(
-                f"{self.assent_resource}: this connection is not part of the running Assent "
-                "transaction: use a Session of assent.sqlalchemy.session_class that begins inside "
-                "the block, or `with assent.detached():` for independent work")
+            if not unit.shared.safeguards.on or usage.read(sql, self).writes:
+                raise watch.refuse_bypass(unit, self)
+        sql, text, used = watch.screen(self, pooled, sql)
+        run = functools.partial(execute, cursor, sql, *parameters, context)
+        if used is not None:
+            run = functools.partial(used.run, text, run)
         if membership:
-            membership.run(sql, functools.partial(execute, cursor, sql, *parameters, context))
+            membership.run(sql, run)
         else:
-            execute(cursor, sql, *parameters, context)
+            run()
 
 
 @functools.cache
@@ -109,10 +119,12 @@ class Plugin(CreateEnginePlugin):  # type: ignore[misc]
 
     def engine_created(self, engine: Any) -> None:
         engine.url = engine.url.set(drivername=self._drivername)
+        engine.dialect.assent_resource = self._resource
         if isinstance(engine.dialect, ScopeDialect):
-            engine.dialect.assent_resource = self._resource
             event.listen(engine, "reset", _on_reset)
             event.listen(engine, "checkin", _on_checkin)
+        else:
+            watch.listen(engine)
 
 
 def require_version() -> None:
@@ -128,7 +140,8 @@ def _on_reset(_connection: Any, record: Any, state: Any) -> None:
         record.invalidate()
 
 
-def _on_checkin(_connection: Any, record: Any) -> None:
+def _on_checkin(connection: Any, record: Any) -> None:
+    watch.on_checkin(connection, record)
     record.info.pop(CLEAN, None)
     membership = record.info.pop(KEY, None)
     if membership and not membership.reusable:

@@ -16,6 +16,8 @@ from ..alchemy_errors import translating
 
 T = TypeVar("T")
 KEY = "assent.membership"  # In the `info` of a pooled connection.
+AUTOCOMMIT = "the isolation level is AUTOCOMMIT: use a plain Session for work outside a transaction"
+_IN_ERROR = 3  # PGTransactionStatusType
 await_ = getattr(util, "await_", None) or util.await_only
 
 
@@ -45,6 +47,20 @@ class Pooled:
     def autocommits(self) -> bool:
         return bool(self.dialect.detect_autocommit_setting(self.dbapi))
 
+    def has_failed(self, last_failed: bool) -> bool:
+        """Whether PostgreSQL would answer COMMIT with a rollback. `last_failed`: whether the last
+        statement may have failed."""
+        if self.dialect.name != "postgresql":
+            return False
+        if self.dialect.driver != "asyncpg":
+            return bool(not self.driver.closed and self.driver.info.transaction_status == _IN_ERROR)
+        try:
+            if last_failed:  # asyncpg does not show the status.
+                self.send("SELECT 1")
+        except self.dialect.loaded_dbapi.Error:
+            return not self.driver.is_closed()
+        return False
+
     def send(self, sql: str) -> None:
         cursor = self.dbapi.cursor()
         try:
@@ -66,8 +82,8 @@ class Membership:
     """Lasts until the connection returns to its pool."""
 
     def __init__(self, scope: Scope, unit: Unit, pooled: Pooled, local_name: str = "",
-                 last_failed: bool = False) -> None:
-        """The last two arguments describe a transaction that has already begun."""
+                 last_failed: bool = False, without_xa: bool = False) -> None:
+        """The last three arguments describe a transaction that has already begun."""
         self.scope = scope
         self.unit = unit
         self.dialect = pooled.dialect
@@ -77,6 +93,7 @@ class Membership:
         self._member: Optional[Member] = None
         self._pooled = pooled
         self._local_name = local_name
+        self._without_xa = without_xa
         # The adapter of asyncpg begins the transaction at a statement, and has to end it.
         self._adapted: bool = self.dialect.driver == "asyncpg"
         self._last_failed = last_failed
@@ -92,8 +109,7 @@ class Membership:
 
     def begin(self) -> None:
         if self._pooled.autocommits():
-            raise self.unit.refuse(f"{self.resource}: the isolation level is AUTOCOMMIT: use a "
-                                   "plain Session for work outside a transaction")
+            raise self.unit.refuse(f"{self.resource}: {AUTOCOMMIT}")
         if self._adapted:
             self.adopt()
         else:
@@ -103,11 +119,17 @@ class Membership:
         self.unit.refuse(f"{self.resource}: its connection was closed or invalidated")
 
     def _use(self) -> Member:
-        ends = Ends(self._commit_adapter, self._roll_back_adapter) if self._adapted else None
+        ends = (Ends(self._commit_adapter, self._roll_back_adapter) if self.dialect.is_async else
+                Ends(self._pooled.dbapi.commit, self._pooled.dbapi.rollback))
         with translating([self.dialect]):
-            self._member = self.scope.wait(self.unit.use(self.resource, self._pooled.driver, ends,
-                                                         self._local_name, self.loan))
+            self._member = self.scope.wait(self.unit.use(
+                self.resource, self._pooled.driver, ends if self._adapted else None,
+                self._local_name, self.loan, ends if self._without_xa else None))
+        self._note_status(self._member)
         return self._member
+
+    def _note_status(self, member: Member) -> None:
+        member.opened |= self.unit.shared.safeguards.on and member.driver.status() is Status.OPEN
 
     async def _commit_adapter(self) -> None:
         await util.greenlet_spawn(self._pooled.dbapi.commit)
@@ -167,6 +189,7 @@ class Membership:
                 raise
             self._last_failed = False
             member.note_statement()
+            self._note_status(member)
         finally:
             member.guard.running -= 1
             if locked:
@@ -183,15 +206,7 @@ class Membership:
             self.unit.fail(cause or error)
 
     def has_failed(self) -> bool:
-        """Whether PostgreSQL would answer COMMIT with a rollback."""
-        if self._member is None:
-            return False
-        if self._adapted and self._last_failed:  # asyncpg does not show the status.
-            try:
-                self._pooled.send("SELECT 1")
-            except self.dialect.loaded_dbapi.Error:
-                return not self._member.driver.closed()
-        return self._member.driver.status() is Status.FAILED
+        return self._member is not None and self._pooled.has_failed(self._last_failed)
 
     def settle(self, may_be_dirty: bool) -> None:
         """After the unit has ended. It does not raise, because the unit may have committed."""

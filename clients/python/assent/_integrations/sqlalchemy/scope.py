@@ -15,14 +15,26 @@ from ..._transaction.unit import Unit
 from ..._transport.io import finish
 from ..._values import private
 from ..._values.log import log
+from ..._values.safeguards import Safeguards
 from ...errors import Aborted, AtomicityViolated, InvalidArgument, OutcomeUnknown
-from ...outcome import BranchCause
+from ...outcome import Abort, AbortCause, BranchCause
 from ..alchemy_errors import as_sqlalchemy_error, translating
+from . import watch
 from .loan import loan_of
-from .member import Membership, Pooled, await_
+from .member import AUTOCOMMIT, Membership, Pooled, await_
+from .nesting import Nesting, aborted
 from .solo import Solo
+from .usage import Usage, resource_of
 
 T = TypeVar("T")
+_CAUGHT = ("commit() follows a failed statement that was not rolled back, so PostgreSQL keeps "
+           "nothing: run a statement that may fail inside begin_nested()")
+_UNDECLARED = ("the transaction has begun on MariaDB or MySQL without XA, so it can't use another "
+               "database, service or named lock: pass distributed=True to the Session or its "
+               "sessionmaker")
+_SECOND_ENGINE = ("a transaction uses two engines for one resource, which do not see each other's "
+                  "work: use one engine, with execution options on the statements, or list a "
+                  "read-only replica in `independent`")
 
 
 def _check_fit(unit: Unit, bind: Any) -> None:
@@ -40,6 +52,9 @@ class Settings:
     def __init__(self, client: Any, independent: Collection[Any], early_hooks: bool,
                  options: Dict[str, Any]) -> None:
         self.transaction = functools.partial(client.transaction, local_first=True, **options)
+        self.client = client
+        self.safeguards: Safeguards = client._shared.safeguards
+        self.isolation: Optional[str] = options["isolation"]
         self.needs_unit = bool(options["timeout"] or options["isolation"])
         self.blocks: bool = client._shared.io.blocks
         self.test_mode: bool = client._shared.test_mode
@@ -48,11 +63,44 @@ class Settings:
         self.transaction()  # Checks the options, and begins nothing.
 
 
-class OwnScope:
+class _Scope:
+    def __init__(self, nesting: Nesting) -> None:
+        self.nesting = nesting
+        self.usages: Dict[Any, Usage] = {}  # By dialect, which identifies an engine.
+
+    def check_engine(self, engine: Any) -> None:
+        """Before it takes a connection."""
+        resource = resource_of(engine.dialect)
+        if any(one.engine is not engine and (
+                one.dialect is engine.dialect or resource and resource_of(one.dialect) == resource)
+                for one in list(self.usages.values())):
+            if self.nesting.safeguards.apply(_SECOND_ENGINE):
+                raise self.nesting.refuse(f"{resource or engine.url}: {_SECOND_ENGINE}")
+
+    def watch(self, connection: Any, given: bool) -> Usage:
+        if connection.dialect not in self.usages:
+            self.usages[connection.dialect] = Usage(self.nesting, connection, given)
+        return self.usages[connection.dialect]
+
+    def _end_usages(self) -> None:
+        while self.usages:
+            self.usages.popitem()[1].end()
+
+    def _look_for_ends(self) -> None:
+        for one in list(self.usages.values()):
+            one.was_ended()
+
+    def _check_usages(self) -> None:
+        self._look_for_ends()
+        self.nesting.check()
+
+
+class OwnScope(_Scope):
     """The Session's commit is the global one. In test mode it has no members, and SQLAlchemy
     commits its connections."""
 
     def __init__(self, settings: Settings) -> None:
+        super().__init__(Nesting(settings.safeguards))
         self.test_mode = settings.test_mode
         self._settings = settings
         self._ended = False
@@ -60,6 +108,7 @@ class OwnScope:
         self._exposed = False
         self._solo: Optional[Solo] = None
         self._memberships: List[Membership] = []
+        self._tested: List[Pooled] = []  # Its connections in test mode.
         self._transaction: Any = None
 
     @property
@@ -67,6 +116,8 @@ class OwnScope:
         if self._transaction is None:
             self._transaction = self._settings.transaction()
             self._transaction._core.scoped = False  # It belongs to the Session, not to the caller.
+            self.nesting.unit = self._transaction._core
+            self._transaction._core.unpromotable = _UNDECLARED if self.nesting.without_xa else ""
         unit: Unit = self._transaction._core
         return unit
 
@@ -79,6 +130,7 @@ class OwnScope:
             raise InvalidArgument("the Session's transaction has ended: begin another")
         if self._begun:
             return
+        self._look_for_ends()  # A promotion would begin another transaction there.
         solo, unit = self._solo, self.unit
         self._begun, self._solo = True, None
         first = None if solo is None or solo.lost else solo.hand_over(unit)
@@ -94,21 +146,66 @@ class OwnScope:
             if first is not None:
                 first.begin()
 
-    def add(self, connection: Any) -> None:
+    def add(self, connection: Any, distributed: bool) -> None:
         pooled, settings = Pooled(connection), self._settings
+        without_xa = not distributed and self._begin_without_xa(pooled)
+        if self.test_mode:
+            self._add_in_test_mode(pooled, without_xa)
+            return
         if not (self._begun or self._ended or self._solo or self._memberships or
                 settings.needs_unit or settings.blocks == pooled.dialect.is_async or
                 pooled.autocommits()):
-            self._solo = Solo(self, pooled)
+            self._solo = Solo(self, pooled, without_xa)
             return
         # From here on, a failure prevents the use of the connection.
-        membership = Membership(self, self.unit, pooled)
+        membership = Membership(self, self.unit, pooled, without_xa=without_xa)
         self._memberships.append(membership)
         if self._solo is None:
             _check_fit(self.unit, connection)
         self._begin()
         _check_fit(self.unit, connection)
         membership.begin()
+
+    def _begin_without_xa(self, pooled: Pooled) -> bool:
+        """Decides whether this connection runs a plain transaction, which can't be promoted."""
+        settings, unit = self._settings, self.nesting.unit
+        if (pooled.dialect.name not in ("mysql", "mariadb") or not settings.safeguards.on or
+                self._solo or self._memberships or self._tested or settings.isolation or
+                unit and (unit.exported or unit.locking or not unit.local)):
+            return False
+        self.nesting.without_xa = True
+        if unit is not None:
+            unit.unpromotable = _UNDECLARED
+        return True
+
+    def _add_in_test_mode(self, pooled: Pooled, without_xa: bool) -> None:
+        self._tested.append(pooled)
+        if self.nesting.without_xa and not without_xa:
+            self.nesting.prevent(aborted(_UNDECLARED))
+            with translating([]):
+                raise aborted(_UNDECLARED)
+        if pooled.dialect.name != "sqlite" and self.nesting.safeguards.on and pooled.autocommits():
+            raise self.nesting.refuse(AUTOCOMMIT)
+
+    def check_commit(self) -> None:
+        """Raises if safeguards prevent the commit."""
+        if self._ended:
+            return
+        if self._has_failed() and self.nesting.safeguards.apply(_CAUGHT):
+            self.nesting.prevent(Aborted(_CAUGHT, abort=Abort(
+                AbortCause.CLIENT_ROLLBACK, branch_cause=BranchCause.TRANSACTION_FAILED,
+                message=_CAUGHT)))
+        with translating([]):
+            self._check_usages()
+
+    def _has_failed(self) -> bool:
+        """Whether PostgreSQL would roll a local transaction back at COMMIT, without an error."""
+        if self._solo is not None:
+            return self._solo.has_failed()
+        if self._memberships:
+            return self.unit.local and not self.unit.failed and any(
+                one.has_failed() for one in self._memberships)
+        return any(one.has_failed(self.nesting.safeguards.on) for one in self._tested)
 
     def refuse(self, why: str) -> InvalidArgument:
         if self._solo is not None:
@@ -133,6 +230,7 @@ class OwnScope:
         """The first connection that SQLAlchemy commits ends the scope for all of them."""
         if self._ended:
             return
+        self._end_usages()
         if not (self._begun or self._memberships):
             self._ended = True
             if self._solo is not None:
@@ -159,8 +257,7 @@ class OwnScope:
                 for one in self._memberships:
                     one.adopt()
                 # Without Assent, such a commit() returns normally too.
-                lost = self.unit.local and not self.unit.failed and any(
-                    one.has_failed() for one in self._memberships)
+                lost = bool(self._memberships) and self._has_failed()
             except BaseException:
                 self.wait(self.unit.rollback())
                 raise
@@ -173,6 +270,7 @@ class OwnScope:
             self._solo.skip_reset()
 
     def on_rollback(self) -> None:
+        self._end_usages()
         if not self._ended:
             self._ended = True
             try:
@@ -204,11 +302,12 @@ class _Shared:
         return bool(self.membership and self.membership.loan and self.membership.loan.held)
 
 
-class OuterScope:
+class OuterScope(_Scope):
     """Each transaction of a Session is a savepoint on a connection that the unit holds. Separate
     connections would not see the work of earlier commit() calls, and would wait for its locks."""
 
     def __init__(self, unit: Unit) -> None:
+        super().__init__(Nesting(unit.shared.safeguards, unit))
         self.unit = unit
         self.test_mode = unit.shared.test_mode
         self.refuse = unit.refuse
@@ -243,6 +342,8 @@ class OuterScope:
     def connection(self, session: Any, bind: Any) -> Any:
         self.check_open()
         _check_fit(self.unit, bind)
+        if bind.dialect not in self._shared:
+            self.check_engine(bind.engine)
         new = _Shared(bind)
         shared = self._shared.setdefault(bind.dialect, new)
         if shared is new:
@@ -291,6 +392,8 @@ class OuterScope:
             if connection is not None and connection is not bind:
                 connection.close()
             raise
+        watch.forget_plain(connection.info)
+        self.watch(connection, given=connection is bind)
         shared.connection = connection
 
     def on_commit(self) -> None:
@@ -310,6 +413,8 @@ class OuterScope:
         if self.open:
             raise InvalidArgument("a Session is still in a transaction: call its commit(), "
                                   "rollback() or close() before the end of the block")
+        self._check_usages()
+        self._end_usages()
         for shared in self._connected():
             asynchronous, membership = shared.bind.dialect.is_async, shared.membership
             if membership is None:  # Test mode.
@@ -322,6 +427,7 @@ class OuterScope:
         return [one for one in list(self._shared.values()) if one.connection is not None]
 
     async def release(self, kept: bool) -> None:
+        self._end_usages()
         busy = [one for one in self._connected() if one.membership and one.membership.running]
         for session, asynchronous in list(self.open.items()):
             if not any(one.user is session for one in busy):
@@ -349,11 +455,15 @@ def _begin(connection: Any) -> Any:
     """Only in test mode can the connection be in a transaction already, or belong to SQLite."""
     nested = connection.in_transaction()
     root = None if nested else connection.begin()
-    # Python's SQLite driver sends no BEGIN before a savepoint, whose release would then commit.
+    allow_savepoints(connection)
+    return connection.begin_nested() if nested else root
+
+
+def allow_savepoints(connection: Any) -> None:
+    """Python's SQLite driver sends no BEGIN before a savepoint, whose release would then commit."""
     if connection.dialect.name == "sqlite" and not (
             connection.connection.driver_connection.in_transaction):
-        connection.exec_driver_sql("BEGIN")
-    return connection.begin_nested() if nested else root
+        Pooled(connection).send("BEGIN")
 
 
 def _close(shared: _Shared) -> None:

@@ -1,16 +1,17 @@
 """The Session class whose transactions are scopes."""
 import functools
-from typing import TYPE_CHECKING, Any, ClassVar, Dict, Optional, Union
+from typing import TYPE_CHECKING, Any, Callable, ClassVar, Dict, List, Optional, Set, Union
 
-from sqlalchemy import event, exc
+from sqlalchemy import exc
 from sqlalchemy.engine import Connection
 
 from ..._branch import threads
 from ..._transaction import running
 from ..._transaction.unit import Unit
-from ..._values import private
 from ...errors import InvalidArgument
+from . import inner, lifecycle, watch
 from .dialect import ScopeDialect
+from .nesting import Level
 from .scope import OuterScope, OwnScope, Settings
 
 if TYPE_CHECKING:
@@ -25,6 +26,18 @@ class ScopeSession(_Base):  # type: ignore[misc]
     join_transaction_mode: Any
     _assent_join_mode: Any = None  # The application's value, while another one is in effect.
     _assent_late_failure = False
+    _assent_bound = False  # The last bind was a Connection of the application, in test mode.
+
+    def __init__(self, *args: Any, distributed: bool = False, **kwargs: Any) -> None:
+        """distributed: with safeguards, lets a transaction that begins on MariaDB or MySQL use a
+        second database or call a service."""
+        if not isinstance(distributed, bool):
+            raise InvalidArgument(f"distributed is {distributed!r}: pass True or False")
+        self.assent_distributed = distributed
+        self.assent_levels: List[Level] = []  # Its transaction, and those of begin_nested().
+        self.assent_inner: Set[Any] = set()  # Keeps the open Sessions inside it alive.
+        self.assent_handle: Any = None  # See lifecycle.handle.
+        super().__init__(*args, **kwargs)
 
     def __init_subclass__(cls, **kwargs: Any) -> None:
         super().__init_subclass__(**kwargs)
@@ -35,11 +48,25 @@ class ScopeSession(_Base):  # type: ignore[misc]
     def get_bind(self, *args: Any, **kwargs: Any) -> Any:
         return self._assent_route(super().get_bind(*args, **kwargs))
 
-    def connection(self, bind_arguments: Optional[Dict[str, Any]] = None, *args: Any,
-                   **kwargs: Any) -> Any:
-        if bind_arguments and bind_arguments.get("bind") is not None:  # It bypasses get_bind().
-            bind_arguments = {**bind_arguments, "bind": self._assent_route(bind_arguments["bind"])}
-        return super().connection(bind_arguments, *args, **kwargs)
+    def connection(self, bind_arguments: Optional[Dict[str, Any]] = None,
+                   execution_options: Any = None, **kwargs: Any) -> Any:
+        arguments = dict(bind_arguments or {})
+        given = arguments.pop("bind", None)  # It bypasses get_bind().
+        bind = self.get_bind(**arguments) if given is None else self._assent_route(given)
+        if execution_options and isinstance(bind, Connection) and (outer := self.assent_outer()):
+            inner.check_options(outer, bind, {**bind.get_execution_options(), **execution_options})
+        connection = super().connection({"bind": bind}, execution_options, **kwargs)
+        self.assent_levels[0].taken.add(connection.dialect)
+        return connection
+
+    def assent_lend(self, bind: Any) -> Any:
+        """The connection for a Session inside this one."""
+        return super().connection({"bind": self._assent_route(bind)})
+
+    def assent_outer(self) -> Optional[Level]:
+        """The level of another Session, inside which its transaction lies or would begin."""
+        levels = self.assent_levels
+        return levels[0].parent if levels else inner.outer_level(self.assent_settings)
 
     def commit(self) -> None:
         self._assent_late_failure = False
@@ -49,11 +76,37 @@ class ScopeSession(_Base):  # type: ignore[misc]
             if self._assent_late_failure:  # SQLAlchemy would refuse rollback() now.
                 self.reset()
 
+    def close(self) -> None:
+        self._assent_end(super().close)
+
+    def reset(self) -> None:
+        self._assent_end(super().reset)
+
+    def rollback(self) -> None:
+        self._assent_end(super().rollback)
+
+    def _assent_end(self, end: Callable[[], None]) -> None:
+        try:
+            end()
+        except BaseException:
+            lifecycle.end_stale_levels(self)
+            raise
+
     def _assent_route(self, bind: Any) -> Any:
-        """The engine, or inside a block the connection that the block holds."""
-        settings, scope, unit = self.assent_settings, self.assent_scope, _running_unit()
-        if bind.dialect in settings.independent:
+        """The engine, or the connection that a block or an outer Session holds."""
+        unit = _running_unit()
+        if bind.dialect in self.assent_settings.independent:
             return bind
+        outer = self.assent_outer()
+        found = self._assent_bind(bind, unit) if outer is None else inner.borrow(self, outer, bind)
+        if self.assent_scope is not None:
+            self.assent_levels[0].announce()
+            if used := self.assent_scope.usages.get(bind.dialect):
+                used.give_to(self.assent_levels[-1])
+        return found
+
+    def _assent_bind(self, bind: Any, unit: Optional[Unit]) -> Any:
+        settings, scope = self.assent_settings, self.assent_scope
         if scope is None and unit is not None:
             scope = OuterScope.of(unit)
         if unit is not None and not (isinstance(scope, OuterScope) and scope.unit is unit):
@@ -62,17 +115,25 @@ class ScopeSession(_Base):  # type: ignore[misc]
         if isinstance(scope, OuterScope) and scope.holds(bind):
             scope.claim(self, bind)
             return bind
-        if not (scope or settings).test_mode:
-            if why := self._assent_unfit(bind):
-                raise InvalidArgument(why) if scope is None else scope.refuse(why)
+        if why := self._assent_unfit(bind, (scope or settings).test_mode):
+            raise InvalidArgument(why) if scope is None else scope.refuse(why)
+        self._assent_bound = isinstance(bind, Connection)
+        if not isinstance(bind.dialect, ScopeDialect):
+            watch.listen(bind.engine)
         if not isinstance(scope, OuterScope):
+            if scope is not None:
+                scope.check_engine(bind.engine)
             return bind
         try:
             return scope.connection(self, bind)
         except exc.MissingGreenlet:  # AsyncSession.get_bind() can't connect.
             return bind
 
-    def _assent_unfit(self, bind: Any) -> str:
+    def _assent_unfit(self, bind: Any, test_mode: bool) -> str:
+        if self.twophase and (not test_mode or self.assent_settings.safeguards.on):
+            return "twophase is True: remove it, because Assent prepares the databases"
+        if test_mode:
+            return ""
         if isinstance(bind, Connection):
             return ("the Session is bound to a Connection: bind it to engines. In a test, create "
                     "the client with test_mode=True")
@@ -80,8 +141,6 @@ class ScopeSession(_Base):  # type: ignore[misc]
             return (f"{bind!r} would not be part of the transaction: create a PostgreSQL, MariaDB "
                     "or MySQL engine with plugins=['assent'] and assent_resource, or list it in "
                     "`independent`")
-        if self.twophase:
-            return "twophase is True: remove it, because Assent prepares the databases"
         return ""
 
 
@@ -93,70 +152,12 @@ def _running_unit() -> Optional[Unit]:
     return unit
 
 
-def _on_create(session: ScopeSession, transaction: Any) -> None:
-    if transaction.parent is not None:
-        return
-    unit = running.unit()
-    if unit is None:
-        session.assent_scope = OwnScope(session.assent_settings)
-        return
-    scope = session.assent_scope = OuterScope.of(unit)
-    scope.sessions.add(session)
-    scope.open[session] = private.running_loop() is not None and not unit.shared.io.blocks
-    session._assent_join_mode = session.join_transaction_mode
-    session.join_transaction_mode = "create_savepoint"
-
-
-def _on_begin(session: ScopeSession, transaction: Any, connection: Any) -> None:
-    scope = session.assent_scope
-    if transaction.parent is not None or connection.dialect in session.assent_settings.independent:
-        return
-    if isinstance(scope, OuterScope):
-        scope.claim(session, connection)  # Another thread may have come between.
-    elif scope is not None and not scope.test_mode:
-        scope.add(connection)
-
-
-def _before_commit(session: ScopeSession) -> None:
-    scope = session.assent_scope
-    if not isinstance(scope, OuterScope):
-        return
-    scope.check_open()
-    if len(session.dispatch.after_commit) > 1 and not session.assent_settings.early_hooks:
-        raise scope.unit.refuse(
-            "the Session has after_commit listeners, which would run before the outcome of the "
-            "surrounding transaction is known: use assent.sqlalchemy.transaction(session)."
-            "on_commit instead, or pass early_hooks=True to session_class if they are harmless")
-
-
-def _after_commit(session: ScopeSession) -> None:
-    """Ends a scope that has no member, and so has not seen a COMMIT."""
-    if isinstance(session.assent_scope, OwnScope) and not session.in_nested_transaction():
-        session._assent_late_failure = True
-        session.assent_scope.on_commit()
-        session._assent_late_failure = False
-        if len(session.dispatch.after_commit) == 1:
-            session.assent_scope.skip_reset()
-
-
-def _on_end(session: ScopeSession, transaction: Any) -> None:
-    if transaction.parent is not None:
-        return
-    scope, session.assent_scope = session.assent_scope, None
-    if isinstance(scope, OwnScope):
-        scope.on_rollback()
-    elif scope is not None:
-        session.join_transaction_mode = session._assent_join_mode
-        scope.leave(session)
-
-
 def extend(base: type, settings: Settings) -> Any:
     _follow_units()
+    if settings.safeguards.on:
+        threads.follow_surroundings()
     extended = type(base.__name__, (ScopeSession, base), {"assent_settings": settings})
-    for name, listener in (("after_transaction_create", _on_create), ("after_begin", _on_begin),
-                           ("before_commit", _before_commit), ("after_commit", _after_commit),
-                           ("after_transaction_end", _on_end)):
-        event.listen(extended, name, listener, insert=True)
+    lifecycle.listen(extended)
     return extended
 
 

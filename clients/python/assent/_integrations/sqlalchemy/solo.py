@@ -19,18 +19,19 @@ class Solo:
     unit = None
     discarded = reusable = False
 
-    def __init__(self, scope: Scope, pooled: Pooled) -> None:
+    def __init__(self, scope: Scope, pooled: Pooled, without_xa: bool) -> None:
         self.scope = scope
         self.lost = False
         self.restarted = False  # SQL text has ended its transaction.
         self._pooled = pooled
         self._postgresql: bool = pooled.dialect.name == "postgresql"
+        self._without_xa = without_xa
         self._local_name = self._xid = ""
         self._last_failed = False
         pooled.info[KEY] = self
 
     def run(self, _sql: str, execute: Callable[[], None]) -> None:
-        if not (self._postgresql or self._xid):
+        if not (self._postgresql or self._without_xa or self._xid):
             name = new_local_name()
             xid = xa_id(name, self._pooled.dialect.assent_resource)
             self._pooled.send_xa(f"XA START {xid}")
@@ -46,6 +47,9 @@ class Solo:
         if self._pooled.dialect.driver == "asyncpg":
             return not driver.is_in_transaction()
         return bool(driver.info.transaction_status == _IDLE)
+
+    def has_failed(self) -> bool:
+        return not self.lost and self._pooled.has_failed(self._last_failed)
 
     def roll_back_to_savepoint(self, roll_back: Callable[[], None]) -> None:
         roll_back()
@@ -93,4 +97,5 @@ class Solo:
         del self._pooled.info[KEY]
 
     def hand_over(self, unit: Unit) -> Membership:
-        return Membership(self.scope, unit, self._pooled, self._local_name, self._last_failed)
+        return Membership(self.scope, unit, self._pooled, self._local_name, self._last_failed,
+                          self._without_xa)

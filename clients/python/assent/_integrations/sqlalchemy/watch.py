@@ -1,0 +1,123 @@
+"""Follows the transactions and statements of an engine. ScopeDialect calls these functions; in test
+mode, the events of any other engine do."""
+from typing import Any, Callable, Optional, Tuple
+from weakref import WeakSet
+
+from sqlalchemy import event
+
+from ..._transaction import running
+from ..._transaction.unit import Unit
+from ..._values.log import log
+from ...errors import Error
+from ..alchemy_errors import translating
+from . import bypass, usage
+from .member import info_of
+from .usage import Text, Usage, usage_of
+
+_PLAIN = "assent.plain"  # In the `info` of a pooled connection.
+_CONNECTION_COMMIT = ("commit() on the Connection of a Session commits before the Session does: "
+                      "call it on the Session")
+_watched: "WeakSet[Any]" = WeakSet()  # The engines that have listeners.
+
+
+def on_begin(dialect: Any, pooled: Any) -> None:
+    plain = info_of(pooled)[_PLAIN] = bypass.PlainTransaction(dialect, pooled)
+    plain.announce()
+
+
+def forget_plain(info: Any) -> None:
+    """The transaction has ended, or belongs to a Session."""
+    if plain := info.pop(_PLAIN, None):
+        plain.closed = True
+
+
+def on_checkin(_connection: Any, record: Any) -> None:
+    forget_plain(record.info)
+    record.info.pop(usage.KEY, None)
+
+
+def before_commit(dialect: Any, pooled: Any) -> None:
+    """Rolls back and raises if the Session's transaction must not commit."""
+    info = info_of(pooled)
+    forget_plain(info)
+    used = usage_of(info)
+    if used is None or used.nesting.block is not None:
+        return
+    nesting = used.nesting
+    used.was_ended()
+    used.expect_end()
+    if not nesting.commits and nesting.safeguards.apply(_CONNECTION_COMMIT):
+        nesting.refuse(_CONNECTION_COMMIT)
+    try:
+        with translating([]):
+            nesting.check()
+    except Error:
+        dialect.do_rollback(pooled)
+        raise
+
+
+def before_rollback(pooled: Any) -> None:
+    info = info_of(pooled)
+    forget_plain(info)
+    if used := usage_of(info):
+        if used.was_ended():
+            log.error("a Session is rolled back, but commit() or rollback() was called on its "
+                      "driver's connection before: check the data")
+        used.expect_end()
+
+
+def screen(dialect: Any, pooled: Any, sql: str) -> Tuple[str, Text, Optional[Usage]]:
+    """Raises if the statement is refused. Otherwise the first result is the text to run."""
+    info = info_of(pooled)
+    used = usage_of(info)
+    text = usage.read(sql, dialect, used.driver if used else None)
+    if used is not None and not used.screen(text):
+        return "SELECT 1", text, used
+    if text.writes:
+        _check_test_mode_block(dialect, used)
+        if used is not None:
+            if writer := used.user or next(iter(used.nesting.levels), None):
+                bypass.check_session_write(used, writer)
+            used.note_write()
+        elif plain := info.get(_PLAIN):
+            bypass.check_plain_write(plain)
+    return sql, text, used
+
+
+def _check_test_mode_block(dialect: Any, used: Optional[Usage]) -> None:
+    unit = running.unit() or running.starter()
+    if unit is not None and unit.shared.test_mode and not (used and used.nesting.block is unit):
+        if unit.shared.safeguards.apply("test mode accepts a write that bypasses its block, which "
+                                        "is refused in production"):
+            raise refuse_bypass(unit, dialect)
+
+
+def refuse_bypass(unit: Unit, dialect: Any) -> Error:
+    return unit.refuse(
+        f"{usage.resource_of(dialect) or dialect.name}: this connection is not part of the running "
+        "Assent transaction: use a Session of assent.sqlalchemy.session_class that begins inside "
+        "the block, or `with assent.detached():` for independent work")
+
+
+def _if_valid(function: Callable[[Any, Any], None]) -> Callable[[Any], None]:
+    def listener(connection: Any) -> None:
+        if not connection.invalidated:
+            function(connection.dialect, connection.connection)
+    return listener
+
+
+def _before_execute(connection: Any, _cursor: Any, sql: str, parameters: Any, _context: Any,
+                    _many: bool) -> Tuple[str, Any]:
+    return screen(connection.dialect, connection.connection, sql)[0], parameters
+
+
+def listen(engine: Any) -> None:
+    """For an engine without ScopeDialect. It may be called again."""
+    if engine in _watched:
+        return
+    _watched.add(engine)
+    event.listen(engine, "begin", _if_valid(on_begin))
+    event.listen(engine, "commit", _if_valid(before_commit))
+    event.listen(engine, "rollback", _if_valid(lambda _, pooled: before_rollback(pooled)))
+    event.listen(engine, "checkin", on_checkin)
+    event.listen(engine, "before_cursor_execute", _before_execute, retval=True)
