@@ -11,6 +11,7 @@ from .._branch.own_branch import OwnBranch, State
 from .._drivers.base import Driver
 from .._drivers.local import supports_local, unknown_outcome
 from .._transport.io import finish
+from .._values.aborts import aborted
 from .._values.options import DEFAULT_TIMEOUT, BeginOptions
 from ..errors import Aborted
 from ..outcome import Abort, AbortCause, Outcome, Result
@@ -96,7 +97,7 @@ class LocalFirstCore(TransactionCore):
 
     def check_promotable(self) -> None:
         if why := self.unpromotable:
-            error = Aborted(why, abort=Abort(AbortCause.CLIENT_ROLLBACK, message=why))
+            error = aborted(why)
             self.fail(error)
             raise error
 

@@ -10,10 +10,10 @@ from contextlib import ExitStack
 from typing import Any, Callable, Dict, List, Optional
 
 from .._integrations.django import query_caches
-from .._integrations.django.errors import aborted
 from .._integrations.django.rules import RESOURCE, Rules
 from .._integrations.django.scope import TestScope, require_autocommit
 from .._transaction.unit import Unit
+from .._values.aborts import aborted
 from ._config import client
 from ._outermost import BlockScope
 

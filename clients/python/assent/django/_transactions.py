@@ -7,13 +7,13 @@ from typing import Any, Callable, Dict, Iterator, List, Optional, TypeVar, cast,
 from .._branch import scope as context
 from .._branch.patching import returns_coroutine
 from .._integrations.django.backend import ScopeMixin
-from .._integrations.django.errors import aborted
 from .._integrations.django.rules import Rules, declare_distributed
 from .._integrations.django.scope import (belongs_to_thread, enter_atomic, require_autocommit,
                                           scope_of)
 from .._transaction import running
 from .._transaction.unit import Unit
 from .._values import private
+from .._values.aborts import aborted
 from ..client import Transaction
 from ..context import Carrier
 from ..errors import InvalidArgument

@@ -281,6 +281,11 @@ class InnerSessions(SafeguardsTest):
             with failing(), sessions.begin():
                 fail()
 
+        def savepoint_with_earlier_headers(outer: Any) -> None:
+            headers(outer)
+            with failing(), outer.begin_nested():
+                fail()
+
         def with_listener(_: Any) -> None:
             with sessions.begin() as inner:
                 event.listen(inner, "after_commit", lambda _: None)
@@ -302,7 +307,7 @@ class InnerSessions(SafeguardsTest):
         cases: Dict[Callable[[Any], Any], str] = {
             crossing: "written in between", on_connection: "written in between",
             overlapping: "reverse order", through_agent: "an agent", calling: "called service",
-            with_earlier_headers: "called service",
+            with_earlier_headers: "called service", savepoint_with_earlier_headers: "called",
             with_listener: "after_commit", in_thread: "same thread", in_block: "same thread",
             lambda _: executor.submit(add, sessions, Order(v="y")).result(): "same thread",
             lambda _: write(sessions(), Order(v="y")): "still open",

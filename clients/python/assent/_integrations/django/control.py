@@ -4,8 +4,8 @@ from typing import Any, Dict, List, Sequence
 from ..._drivers import screening
 from ..._drivers.detection import driver_of
 from ..._drivers.screening import Command, Verb
+from ..._values.aborts import aborted
 from ..._values.safeguards import Safeguards
-from .errors import aborted
 
 _ALLOWED = (Verb.OTHER, Verb.SAVEPOINT, Verb.ROLLBACK_TO)
 _EARLIER_HEADERS = ("a savepoint was rolled back after assent.headers(), and the work of a service "

@@ -6,11 +6,6 @@ from django import db
 
 from ..._drivers.database_errors import database_cause
 from ...errors import Aborted, Error
-from ...outcome import Abort, AbortCause
-
-
-def aborted(message: str) -> Aborted:
-    return Aborted(message, abort=Abort(AbortCause.CLIENT_ROLLBACK, message=message))
 
 
 @functools.cache

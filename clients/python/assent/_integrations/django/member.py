@@ -13,9 +13,10 @@ from ..._drivers.screening import why_not_serializable
 from ..._generated.database_errors import Condition
 from ..._transaction.unit import Unit
 from ..._transport.io import finish
+from ..._values.aborts import aborted
 from ...errors import Aborted
 from .control import TransactionControl
-from .errors import aborted, as_django_error
+from .errors import as_django_error
 from .loans import loan_of
 from .rules import Rules, why_unpromotable
 from .write_guard import inherited_rules, refuse_stray_write

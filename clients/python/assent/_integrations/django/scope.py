@@ -16,11 +16,11 @@ from ..._generated.database_errors import Condition, Phase
 from ..._transaction.join import JoinCore
 from ..._transaction.unit import Unit
 from ..._transport import background
+from ..._values.aborts import aborted
 from ...errors import InvalidArgument
 from ...outcome import Outcome
 from . import query_caches
 from .backend import ScopeMixin
-from .errors import aborted
 from .member import Membership
 from .rehearsal import Rehearsal
 from .rules import RESOURCE, Rules

@@ -7,11 +7,12 @@ from sqlalchemy.engine import Connection
 from sqlalchemy.util import concurrency
 
 from ..._transaction import running
+from ..._values.aborts import aborted
 from ..._values.log import log
 from ...errors import InvalidArgument
 from ..alchemy_errors import translating
 from . import enclosing
-from .nesting import STILL_OPEN, Level, aborted
+from .nesting import STILL_OPEN, Level
 from .scope import Settings, allow_savepoints
 
 _ENDED = ("the transaction of the Session around this one has ended, and this one's work is not "

@@ -4,10 +4,10 @@ import weakref
 from typing import Any, Callable, Dict, Iterator, List, Optional, Set
 
 from ..._transaction.unit import Unit
+from ..._values.aborts import aborted
 from ..._values.log import log
 from ..._values.safeguards import Safeguards
-from ...errors import Aborted, Error, InvalidArgument
-from ...outcome import Abort, AbortCause
+from ...errors import Error, InvalidArgument
 from .enclosing import Enclosing, next_serial
 
 _INEXACT = "the rollback of a Session or savepoint could not undo exactly its own work, because "
@@ -20,10 +20,6 @@ _OVERLAP = ("the transactions of two Sessions overlap on one connection: end the
 STILL_OPEN = ("a Session inside this transaction has changes, and is still open: call its "
               "commit(), rollback() or close() first")
 _HOOKS = "an on_commit callback may run although its Session or savepoint was rolled back"
-
-
-def aborted(why: str) -> Aborted:
-    return Aborted(why, abort=Abort(AbortCause.CLIENT_ROLLBACK, message=why))
 
 
 def _remote_calls(unit: Optional[Unit]) -> int:
@@ -165,9 +161,8 @@ class Level(Enclosing):
         if self._crossed or self.wrote and (
                 self._undone != self.savepoints.keys() or self._may_be_crossed()):
             nesting.prevent(aborted(_CROSSED))
-        # Headers can be reused. Sessions allow for that; begin_nested() would be of little use.
-        is_session = self.parent is None or self.parent.session() is not self.session()
-        if _remote_calls(unit) != self._remote_calls or is_session and unit and unit.exported:
+        # Headers that were taken earlier may have been sent since.
+        if _remote_calls(unit) != self._remote_calls or unit and unit.exported:
             nesting.prevent(aborted(_REMOTE))
 
     def _may_be_crossed(self) -> bool:

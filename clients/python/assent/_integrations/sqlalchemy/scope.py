@@ -14,6 +14,7 @@ from ..._drivers.local import is_interruption
 from ..._transaction.unit import Unit
 from ..._transport.io import finish
 from ..._values import private
+from ..._values.aborts import aborted
 from ..._values.log import log
 from ..._values.safeguards import Safeguards
 from ...errors import Aborted, AtomicityViolated, InvalidArgument, OutcomeUnknown
@@ -22,7 +23,7 @@ from ..alchemy_errors import as_sqlalchemy_error, translating
 from . import watch
 from .loan import loan_of
 from .member import AUTOCOMMIT, Membership, Pooled, await_
-from .nesting import Nesting, aborted
+from .nesting import Nesting
 from .solo import Solo
 from .usage import Usage, resource_of
 
