@@ -1,4 +1,4 @@
-// Package sqltext finds transaction control statements and untracked reads in SQL text.
+// Package sqltext finds transaction control statements, writes and untracked reads in SQL text.
 package sqltext
 
 import "strings"
