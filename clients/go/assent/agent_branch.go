@@ -36,6 +36,9 @@ type agentBranch struct {
 
 // takeAgentBranch finds or adds the resource's branch, and waits for its turn.
 func (tx *Tx) takeAgentBranch(op *work.Operation, resource string) (*agentBranch, error) {
+	if err := tx.nesting.Call(tx.scope, false); err != nil {
+		return nil, err
+	}
 	if err := tx.promote(op.Context()); err != nil {
 		return nil, err
 	}

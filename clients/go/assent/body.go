@@ -40,6 +40,7 @@ func (tx *Tx) seal(returned error) *setback {
 		tx.calls.Fail(err)
 	}
 	running, failed := tx.calls.Seal()
+	tx.resume()
 	if running {
 		if failed == nil && returned == nil {
 			failed = newAbort(tx.id(), &pb.Abort{Cause: pb.AbortCause_ABORT_CAUSE_CLIENT_ROLLBACK,

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"assent.example/assent.git/clients/go/internal/branch/outside"
 	"assent.example/assent.git/clients/go/internal/transaction"
 	"assent.example/assent.git/clients/go/internal/transport"
 	"assent.example/assent.git/clients/go/internal/values"
@@ -33,6 +34,8 @@ type Client struct {
 	oldLeader     transaction.OldLeader
 	outage        transaction.Outage
 	testKeys      testKeys
+	safeguards    *values.Safeguards
+	pools         outside.Client
 
 	background  context.Context // Ends at Close.
 	stop        context.CancelFunc
@@ -53,6 +56,9 @@ func NewClient(config Config) (*Client, error) {
 		config.Logger.Printf("assent: the test mode is on: transactions across databases or services are not atomic")
 	}
 	c := &Client{id: randomID(), config: config, intervals: timing.Default}
+	c.safeguards = values.NewSafeguards(config.Safeguards, c.logf)
+	c.pools.Safeguards = c.safeguards
+	c.pools.Open()
 	c.ahead.KeptFor = c.intervals.Ahead
 	c.background, c.stop = context.WithCancel(context.Background())
 	c.oldLeader.KeptFor = c.intervals.UpgradeCheck
@@ -77,6 +83,7 @@ func (c *Client) Close() {
 		c.closed = true
 		c.mu.Unlock()
 		c.active.Wait()
+		c.pools.Close()
 		c.reports.Close()
 		giveUpAt := time.Now().Add(callbackWaitMax)
 		c.closeHeldJoins()

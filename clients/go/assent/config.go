@@ -33,8 +33,10 @@ type Config struct {
 	OnePhase bool
 	// LocalFirst is the default of the option LocalFirst.
 	LocalFirst bool
-	// Safeguards turns on the rules of scopes that could change a program written for 0.4.0: the rollback of a
-	// sql.Tx then undoes only its own statements. The variable ASSENT_SAFEGUARDS=1 also sets it.
+	// Safeguards turns on the rules of scopes that could change a program written for 0.4.0. A nested Scope and a
+	// sql.Tx are then savepoints, and a second pool for one resource is refused. While the client is open, all pools of
+	// OpenDB and OpenPool in the process refuse a write whose context is neither a transaction's nor that of
+	// WithoutTransaction. The variable ASSENT_SAFEGUARDS=1 also sets it.
 	Safeguards bool
 	// TestMode is for an application's unit tests. The client then uses no servers, and commits the databases of a
 	// transaction one after another, which is not atomic.

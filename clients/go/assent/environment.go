@@ -4,7 +4,6 @@ import (
 	"crypto/tls"
 	"fmt"
 	"os"
-	"strconv"
 	"strings"
 
 	"assent.example/assent.git/clients/go/internal/transport"
@@ -23,11 +22,12 @@ const (
 
 // readEnvironment supplies what the program has omitted (docs/internals/clients.md, section 6).
 func (c *Config) readEnvironment() error {
-	if value := strings.TrimSpace(os.Getenv(safeguardsVariable)); value != "" && !c.Safeguards {
-		var err error
-		if c.Safeguards, err = strconv.ParseBool(value); err != nil {
-			return values.Invalid("%s is %q: set it to 1 or 0", safeguardsVariable, value)
-		}
+	switch value := strings.TrimSpace(os.Getenv(safeguardsVariable)); strings.ToLower(value) {
+	case "1", "true":
+		c.Safeguards = true
+	case "", "0", "false":
+	default:
+		return values.Invalid("%s is %q: set it to 1 or 0", safeguardsVariable, value)
 	}
 	agents := strings.TrimSpace(os.Getenv(agentsVariable))
 	if agents != "" && len(c.Agents)+len(c.ResourceAgents)+len(c.ResourceAgentLists) == 0 {

@@ -23,8 +23,12 @@ func TestSafeguardsFromTheEnvironment(t *testing.T) {
 			t.Errorf("%q: got %v, %v", value, config.Safeguards, err)
 		}
 	}
-	t.Setenv("ASSENT_SAFEGUARDS", "maybe")
-	expectInvalid(t, `ASSENT_SAFEGUARDS is "maybe"`, new(Config).complete())
+	for _, value := range []string{"maybe", "t", "F"} {
+		t.Setenv("ASSENT_SAFEGUARDS", value)
+		for _, option := range []bool{false, true} {
+			expectInvalid(t, fmt.Sprintf("ASSENT_SAFEGUARDS is %q", value), (&Config{Safeguards: option}).complete())
+		}
+	}
 }
 
 func TestBadVariableMattersOnlyWithoutOptions(t *testing.T) {

@@ -58,6 +58,10 @@ func (h host) Fail(err error) { h.tx.calls.Fail(err) }
 
 func (h host) TestMode() bool { return h.tx.client.config.TestMode }
 
+func (h host) Scope() *own.Scope { return h.tx.scope }
+
+func (h host) HeaderForOneCall() (string, error) { return h.tx.header(false) }
+
 // take gives op the turn of the source's branch, or ends it.
 func (h host) take(op *work.Operation, source own.Source) (*own.Branch, error) {
 	branch, err := h.tx.ownBranch(source)
@@ -117,9 +121,7 @@ func (tx *Tx) txDecides() bool {
 	defer tx.mu.Unlock()
 	open := 0
 	for _, branch := range tx.own {
-		if branch.HasOpenTx() {
-			open++
-		}
+		open += branch.OpenTxCount()
 	}
 	return tx.options.decideAtCommit && open == 1
 }
@@ -143,11 +145,29 @@ func (tx *Tx) ownBranch(source own.Source) (*own.Branch, error) {
 	if tx.isSnapshot() {
 		return nil, values.Invalid("%s: a snapshot reads only through the agents: use Tx.Query", source.Resource)
 	}
+	if tx.hasOtherSession(source) && tx.client.safeguards.Apply(secondSession) {
+		return nil, values.Invalid("%s already has a session in this transaction, from another pool or an agent, and a "+
+			"second one would not see its changes: use one pool for the resource, and assentsql.OpenReplica for a "+
+			"replica", source.Resource)
+	}
 	branch := own.NewBranch(source, own.Settings{Client: tx.client.id, InJoin: tx.joinID != "",
 		PrimaryCheck: tx.client.intervals.PrimaryCheck, TestMode: tx.client.config.TestMode,
-		Safeguards: tx.client.config.Safeguards, TxDecides: tx.txDecides})
+		Safeguards: tx.client.safeguards, Nesting: &tx.nesting, TxDecides: tx.txDecides})
 	tx.own = append(tx.own, branch)
 	return branch, nil
+}
+
+const secondSession values.Hazard = "a transaction has used two sessions for one resource, which do not see each " +
+	"other's changes"
+
+// hasOtherSession needs tx.mu. The transaction of a test stands for its pool.
+func (tx *Tx) hasOtherSession(source own.Source) bool {
+	for _, branch := range tx.own {
+		if branch.Source.Resource == source.Resource && !branch.Source.InTestTransaction && !source.InTestTransaction {
+			return true
+		}
+	}
+	return tx.held[source.Resource] != nil
 }
 
 // connectDeclared takes the connections of Using.

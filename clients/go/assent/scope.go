@@ -7,7 +7,9 @@ import (
 	"sync"
 
 	pb "assent.example/assent.git/clients/go/assentv1"
+	"assent.example/assent.git/clients/go/internal/branch/outside"
 	"assent.example/assent.git/clients/go/internal/branch/own"
+	"assent.example/assent.git/clients/go/internal/branch/work"
 	"assent.example/assent.git/clients/go/internal/values"
 )
 
@@ -18,7 +20,8 @@ import (
 // Scope returns the error of f unchanged, and likewise the driver's error of a local COMMIT. Its other errors
 // are those of Run. It takes the options of Run, but retries only with RetryFor.
 //
-// If ctx already carries a transaction, f becomes part of that, unless the option Independent is given. If
+// If ctx already carries a transaction, f becomes part of that, unless the option Independent is given. With
+// Config.Safeguards it is then a savepoint in each database; otherwise its error rolls back the whole transaction. If
 // that transaction has ended, Scope fails with ErrTxDone, so that a late goroutine does not commit by itself.
 func (c *Client) Scope(ctx context.Context, f func(context.Context) error, options ...Option) error {
 	o, err := c.parse("Scope", forRun|forScope, 0, options)
@@ -27,6 +30,11 @@ func (c *Client) Scope(ctx context.Context, f func(context.Context) error, optio
 	}
 	if outer := FromContext(ctx); outer != nil && !o.independent {
 		return outer.nest(ctx, o, f)
+	}
+	if !o.independent {
+		if err := c.checkSurroundings(ctx); err != nil {
+			return err
+		}
 	}
 	o.localFirst = true
 	last, err := c.run(ctx, o, func(tx *Tx) error { return f(tx.ctx) })
@@ -84,19 +92,43 @@ func (tx *Tx) nest(ctx context.Context, o *options, f func(context.Context) erro
 		return op.End(values.Invalid("a nested Scope can't change the key, timeout, resources, protocol or isolation of " +
 			"its transaction: pass the option to the outermost Scope, or add Independent"))
 	}
+	if tx.client.safeguards.On() {
+		return tx.inSavepoints(op, f)
+	}
 	failure := own.ErrRolledBack
-	defer func() { op.End(failure) }()
+	defer func() {
+		if op.End(failure) != nil {
+			tx.client.safeguards.Warn(scopeIsNoSavepoint)
+		}
+	}()
 	if err = f(op.Context()); err == nil {
 		failure = nil
 	}
 	return err
 }
 
-// WithoutTransaction returns a context like ctx that carries no transaction. Work that uses it commits
-// independently, on another connection.
-func WithoutTransaction(ctx context.Context) context.Context {
-	return context.WithValue(ctx, own.HostKey{}, nil)
+const scopeIsNoSavepoint values.Hazard = "the failure of a nested Scope has rolled back its whole transaction"
+
+// inSavepoints ends op, also after a panic.
+func (tx *Tx) inSavepoints(op *work.Operation, f func(context.Context) error) error {
+	inner := &Tx{txState: tx.txState, scope: tx.nesting.Begin(tx.scope)}
+	inner.scoped = context.WithValue(op.Context(), own.HostKey{}, host{inner})
+	succeeded := false
+	defer func() {
+		if !succeeded {
+			op.End(inner.scope.Rollback())
+		}
+	}()
+	if err := f(inner.scoped); err != nil {
+		return err
+	}
+	succeeded = true
+	return op.End(inner.scope.Commit())
 }
+
+// WithoutTransaction returns a context like ctx that carries no transaction. Work that uses it commits
+// independently, on another connection. With Config.Safeguards, a write outside transactions needs such a context.
+func WithoutTransaction(ctx context.Context) context.Context { return outside.Mark(ctx) }
 
 // running returns the transaction of ctx, unless its function has returned.
 func running(ctx context.Context) *Tx {

@@ -29,7 +29,7 @@ func TestHeuristicOutcomeIsNeitherSuccessNorAbort(t *testing.T) {
 }
 
 func TestPrintedTransactionOmitsItsToken(t *testing.T) {
-	tx := &Tx{gtrid: "a.b", token: "secret"}
+	tx := &Tx{txState: &txState{gtrid: "a.b", token: "secret"}}
 	if text := fmt.Sprintf("%v %+v %#v", tx, tx, tx); strings.Contains(text, "secret") || strings.Count(text, "a.b") != 3 {
 		t.Errorf("got %s", text)
 	}

@@ -30,10 +30,18 @@ const overdueGrace = time.Second
 // A failed call prevents the commit, even if the function ignores the error. So does a call that is still
 // running, or whose rows are still open, when the function returns.
 type Tx struct {
+	*txState
+	scope  *own.Scope      // Nil unless this is the view of a nested scope with safeguards.
+	scoped context.Context // That scope's context.
+}
+
+// txState is common to a transaction and its nested scopes.
+type txState struct {
 	client  *Client
 	options *options
 	joinID  string // Empty unless it is a join.
 	calls   work.Set
+	nesting own.Nesting
 
 	promoter  *promoter    // Nil unless the transaction has begun locally.
 	testID    string       // Replaces gtrid in the test mode.
@@ -48,6 +56,7 @@ type Tx struct {
 	ctx       context.Context // For the application.
 	preparing context.Context // Ends a little after the other two.
 	cancel    func()          // Ends ctx.
+	resume    func()          // Tells the pools that the function has returned.
 	cleanups  []func()
 
 	mu        sync.Mutex
@@ -61,7 +70,7 @@ type Tx struct {
 }
 
 func (c *Client) newTx(ctx context.Context, o *options) *Tx {
-	return &Tx{client: c, options: o, caller: ctx}
+	return &Tx{txState: &txState{client: c, options: o, caller: ctx}}
 }
 
 // identify is called when the coordinator has accepted the transaction or join.
@@ -81,7 +90,8 @@ func (tx *Tx) id() string {
 // activate makes the contexts. A local transaction may have no deadline.
 func (tx *Tx) activate(deadline time.Time) {
 	ctx := context.WithValue(tx.caller, own.HostKey{}, host{tx})
-	tx.cleanups = make([]func(), 0, 3)
+	tx.resume = tx.client.pools.Enter(tx.caller)
+	tx.cleanups = append(make([]func(), 0, 4), tx.resume)
 	preparing, cancelPreparing := context.WithCancel(timing.Detach(tx.caller))
 	if tx.preparing = preparing; deadline.IsZero() {
 		tx.ctx, tx.cancel = context.WithCancel(ctx)
@@ -135,6 +145,8 @@ func FromContext(ctx context.Context) *Tx {
 func (tx *Tx) Context() context.Context {
 	if tx == nil {
 		return context.Background() // A handle then reports the missing transaction.
+	} else if tx.scope != nil {
+		return tx.scoped
 	}
 	return tx.ctx
 }
@@ -172,12 +184,20 @@ func (tx *Tx) TraceParent() string {
 
 // Header returns the value of HeaderName with which another service can join the transaction. Under an
 // access policy it contains a secret: keep it out of logs. It promotes a local transaction.
-func (tx *Tx) Header() (string, error) {
+//
+// The client cannot see when the value is used, so no later savepoint counts as exact: the failure of a nested
+// scope or the rollback of a sql.Tx then rolls back the whole transaction.
+func (tx *Tx) Header() (string, error) { return tx.header(true) }
+
+func (tx *Tx) header(lasting bool) (string, error) {
 	op, err := tx.start(context.Background())
 	if err != nil {
 		return "", err
 	}
 	defer op.End(nil)
+	if err := tx.nesting.Call(tx.scope, lasting); err != nil {
+		return "", err
+	}
 	if tx.testID != "" {
 		return transaction.FormatHeader(tx.testID, "", tx.options.timeoutOrDefault()), nil
 	}
@@ -191,16 +211,24 @@ func (tx *Tx) Header() (string, error) {
 }
 
 // OnCommit registers a function to run after the commit, normally before Run returns. In a join it runs in
-// another goroutine, when the caller has committed. It is lost if the process ends first.
+// another goroutine, when the caller has committed. It is lost if the process ends first. It does not
+// run if tx is that of a nested scope that has failed.
 func (tx *Tx) OnCommit(callback func()) error {
 	op, err := tx.start(context.Background())
 	if err != nil {
 		return err
 	}
 	defer op.End(nil)
+	if err := tx.nesting.Hook(tx.scope); err != nil {
+		return err
+	}
 	tx.mu.Lock()
 	defer tx.mu.Unlock()
-	tx.callbacks = append(tx.callbacks, callback)
+	tx.callbacks = append(tx.callbacks, func() {
+		if !tx.scope.Failed() {
+			callback()
+		}
+	})
 	return nil
 }
 

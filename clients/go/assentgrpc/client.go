@@ -5,6 +5,7 @@ import (
 	"context"
 
 	"assent.example/assent.git/clients/go/assent"
+	"assent.example/assent.git/clients/go/internal/branch/own"
 	"assent.example/assent.git/clients/go/internal/values"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/metadata"
@@ -21,7 +22,7 @@ type ClientOptions struct {
 func UnaryClientInterceptor(options ClientOptions) grpc.UnaryClientInterceptor {
 	return func(ctx context.Context, method string, request, reply any, conn *grpc.ClientConn, invoke grpc.UnaryInvoker,
 		callOptions ...grpc.CallOption) error {
-		ctx, err := options.outgoing(ctx, method)
+		ctx, err := options.outgoing(ctx, method, false)
 		if err != nil {
 			return err
 		}
@@ -33,7 +34,7 @@ func UnaryClientInterceptor(options ClientOptions) grpc.UnaryClientInterceptor {
 func StreamClientInterceptor(options ClientOptions) grpc.StreamClientInterceptor {
 	return func(ctx context.Context, description *grpc.StreamDesc, conn *grpc.ClientConn, method string, open grpc.Streamer,
 		callOptions ...grpc.CallOption) (grpc.ClientStream, error) {
-		ctx, err := options.outgoing(ctx, method)
+		ctx, err := options.outgoing(ctx, method, true)
 		if err != nil {
 			return nil, err
 		}
@@ -41,14 +42,18 @@ func StreamClientInterceptor(options ClientOptions) grpc.StreamClientInterceptor
 	}
 }
 
-func (o ClientOptions) outgoing(ctx context.Context, method string) (context.Context, error) {
+func (o ClientOptions) outgoing(ctx context.Context, method string, stream bool) (context.Context, error) {
 	tx := assent.FromContext(ctx)
 	if tx == nil && o.Optional {
 		return ctx, nil
 	} else if tx == nil {
 		return nil, values.Invalid("the context of %s has no transaction: pass Tx.Context, or set ClientOptions.Optional", method)
 	}
-	header, err := tx.Header()
+	export := own.HostOf(ctx).HeaderForOneCall
+	if stream { // It can send more work at any time.
+		export = tx.Header
+	}
+	header, err := export()
 	if err != nil {
 		return nil, err
 	}

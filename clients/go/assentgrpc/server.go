@@ -7,6 +7,7 @@ import (
 	"fmt"
 
 	"assent.example/assent.git/clients/go/assent"
+	"assent.example/assent.git/clients/go/internal/branch/outside"
 	"assent.example/assent.git/clients/go/internal/values/timing"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
@@ -20,7 +21,8 @@ import (
 const IdempotencyKeyName = "idempotency-key"
 
 // UnaryServerInterceptor runs each call that has the metadata assent-transaction as a join, which the handler
-// finds with assent.FromContext. Any error of the handler aborts the transaction. Other calls pass unchanged.
+// finds with assent.FromContext. Any error of the handler aborts the transaction. With Config.Safeguards, the
+// context of any other call allows independent writes, except while a transaction that was begun from it is open.
 //
 // It does not authenticate callers: install it after the interceptor that does.
 func UnaryServerInterceptor(client *assent.Client) grpc.UnaryServerInterceptor {
@@ -29,6 +31,7 @@ func UnaryServerInterceptor(client *assent.Client) grpc.UnaryServerInterceptor {
 		if err != nil {
 			return nil, err
 		} else if call == nil {
+			ctx, _ = outside.MarkRequest(ctx)
 			return handle(ctx, request)
 		}
 		if call.key != "" {
@@ -67,13 +70,16 @@ func StreamServerInterceptor(client *assent.Client) grpc.StreamServerInterceptor
 		case err != nil:
 			return err
 		case call == nil:
+			if ctx, marked := outside.MarkRequest(stream.Context()); marked {
+				stream = contextStream{stream, ctx}
+			}
 			return handle(server, stream)
 		case call.key != "":
 			return status.Errorf(codes.InvalidArgument, "assent: a stream cannot be replayed: remove the metadata %s", IdempotencyKeyName)
 		}
 		var failed error
 		if err := client.Join(stream.Context(), call.header, func(tx *assent.Tx) error {
-			failed = handle(server, joinedStream{stream, tx.Context()})
+			failed = handle(server, contextStream{stream, tx.Context()})
 			return failed
 		}, call.options...); err != nil {
 			return statusOf(failed, err)
@@ -82,12 +88,12 @@ func StreamServerInterceptor(client *assent.Client) grpc.StreamServerInterceptor
 	}
 }
 
-type joinedStream struct {
+type contextStream struct {
 	grpc.ServerStream
 	ctx context.Context
 }
 
-func (s joinedStream) Context() context.Context { return s.ctx }
+func (s contextStream) Context() context.Context { return s.ctx }
 
 type joinedCall struct {
 	header, key string

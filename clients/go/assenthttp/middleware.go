@@ -11,6 +11,7 @@ import (
 	"net/http"
 
 	"assent.example/assent.git/clients/go/assent"
+	"assent.example/assent.git/clients/go/internal/branch/outside"
 	"assent.example/assent.git/clients/go/internal/values"
 	"assent.example/assent.git/clients/go/internal/values/timing"
 )
@@ -21,7 +22,7 @@ const defaultBodyBytesMax = 10 << 20
 type Options struct {
 	// Fails reports whether a status below 500 aborts the transaction. The default is 400 and above.
 	Fails func(status int) bool
-	// Required refuses requests without a transaction, with 400. By default they reach the handler unchanged.
+	// Required refuses requests without a transaction, with 400. By default they reach the handler.
 	Required bool
 	// BodyBytesMax limits the request and the response of a join, which are held in memory. The default is 10 MiB.
 	BodyBytesMax int64
@@ -29,7 +30,8 @@ type Options struct {
 
 // Middleware runs each request that has the header assent-transaction as a join, which the handler finds with
 // assent.FromContext. The response is sent when the join has finished. A retry with the same Idempotency-Key
-// header receives the stored response.
+// header receives the stored response. With Config.Safeguards, the context of any other request allows independent
+// writes, except while a transaction that was begun from it is open.
 //
 // It does not authenticate callers: remove the header from public requests.
 func Middleware(client *assent.Client, options Options) func(http.Handler) http.Handler {
@@ -52,6 +54,9 @@ func (j *joiner) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	headers := r.Header.Values(assent.HeaderName)
 	switch {
 	case assent.FromContext(r.Context()) != nil, len(headers) == 0 && !j.Required: // The former: nested middleware.
+		if ctx, marked := outside.MarkRequest(r.Context()); marked {
+			r = r.WithContext(ctx)
+		}
 		j.next.ServeHTTP(w, r)
 	case len(headers) != 1:
 		errorResponse(values.Invalid("the request has %d headers %s: call this service in a transaction, and send "+

@@ -4,6 +4,7 @@ import (
 	"net/http"
 
 	"assent.example/assent.git/clients/go/assent"
+	"assent.example/assent.git/clients/go/internal/branch/own"
 	"assent.example/assent.git/clients/go/internal/values"
 )
 
@@ -39,7 +40,7 @@ func (t *Transport) RoundTrip(request *http.Request) (*http.Response, error) {
 }
 
 func (t *Transport) header(request *http.Request) (string, error) {
-	tx := assent.FromContext(request.Context())
+	tx := own.HostOf(request.Context())
 	switch redirect := request.Response; {
 	case tx == nil && t.Optional:
 		return "", nil
@@ -51,5 +52,5 @@ func (t *Transport) header(request *http.Request) (string, error) {
 		return "", values.Invalid("a transaction does not follow a redirect to another origin, %q: call that service "+
 			"directly", request.URL.Scheme+"://"+request.URL.Host)
 	}
-	return tx.Header()
+	return tx.HeaderForOneCall()
 }

@@ -12,11 +12,7 @@ import (
 
 // SendBatch is as in pgx.Tx. Close the results before the next statement.
 func (h *Handle) SendBatch(ctx context.Context, batch *pgx.Batch) pgx.BatchResults {
-	var texts []string
-	for _, query := range batch.QueuedQueries {
-		texts = append(texts, query.SQL)
-	}
-	call, err := h.branch.Enter(ctx, texts...)
+	call, err := h.branch.Enter(ctx, textsOf(batch)...)
 	if err != nil {
 		return batchResults{guard: own.FailedRows(err)}
 	}
@@ -25,6 +21,13 @@ func (h *Handle) SendBatch(ctx context.Context, batch *pgx.Batch) pgx.BatchResul
 	types := conn.TypeMap()
 	results := conn.SendBatch(call.Context(), batch)
 	return batchResults{guard: call.Rows(results.Close), native: results, types: types}
+}
+
+func textsOf(batch *pgx.Batch) (texts []string) {
+	for _, query := range batch.QueuedQueries {
+		texts = append(texts, query.SQL)
+	}
+	return texts
 }
 
 type batchResults struct {

@@ -13,12 +13,13 @@ type plainTx struct {
 	router
 	nativeTx
 	source own.Source
+	end    func() // Reports its end.
 }
 
 // nativeTx gives the methods of router precedence.
 type nativeTx struct{ pgx.Tx }
 
-func newPlainTx(native pgx.Tx, source own.Source) pgx.Tx {
+func newPlainTx(native pgx.Tx, source own.Source, end func()) pgx.Tx {
 	route := func(ctx context.Context) querier {
 		host := own.HostOf(ctx)
 		if host == nil {
@@ -28,7 +29,7 @@ func newPlainTx(native pgx.Tx, source own.Source) pgx.Tx {
 			"independently: begin it with the transaction's context", source.Resource))
 		return &Handle{own.NewTolerantHandle(host, source)} // It now refuses every call with that error.
 	}
-	return plainTx{router{route}, nativeTx{native}, source}
+	return plainTx{router{route}, nativeTx{native}, source, end}
 }
 
 func (tx plainTx) Begin(ctx context.Context) (pgx.Tx, error) {
@@ -36,5 +37,15 @@ func (tx plainTx) Begin(ctx context.Context) (pgx.Tx, error) {
 	if err != nil {
 		return nil, err
 	}
-	return newPlainTx(nested, tx.source), nil
+	return newPlainTx(nested, tx.source, func() {}), nil
+}
+
+func (tx plainTx) Commit(ctx context.Context) error {
+	defer tx.end()
+	return tx.Tx.Commit(ctx)
+}
+
+func (tx plainTx) Rollback(ctx context.Context) error {
+	defer tx.end()
+	return tx.Tx.Rollback(ctx)
 }

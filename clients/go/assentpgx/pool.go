@@ -3,6 +3,7 @@ package assentpgx
 import (
 	"context"
 
+	"assent.example/assent.git/clients/go/internal/branch/outside"
 	"assent.example/assent.git/clients/go/internal/branch/own"
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
@@ -10,7 +11,8 @@ import (
 )
 
 // Pool is a pgxpool.Pool for scopes. A call or a pgx.Tx whose context carries an Assent transaction becomes part
-// of that transaction. All others run on the pool unchanged. It implements the DBTX of sqlc.
+// of that transaction. All others run on the pool; with Config.Safeguards, a write or a pgx.Tx then needs the
+// context of assent.WithoutTransaction. It implements the DBTX of sqlc.
 type Pool struct {
 	router
 	source own.Source
@@ -24,7 +26,7 @@ func OpenPool(resource string, pool *pgxpool.Pool) *Pool {
 		if host := own.HostOf(ctx); host != nil {
 			return &Handle{own.NewTolerantHandle(host, p.source)}
 		}
-		return pool
+		return outsidePool{resource, pool}
 	}
 	return p
 }
@@ -38,11 +40,16 @@ func (p *Pool) BeginTx(ctx context.Context, options pgx.TxOptions) (pgx.Tx, erro
 	if host := own.HostOf(ctx); host != nil {
 		return beginMember(ctx, own.NewTolerantHandle(host, p.source), p.source.Resource, options)
 	}
-	native, err := p.native.BeginTx(ctx, options)
+	end, err := outside.Begin(ctx, p.source.Resource, options.AccessMode == pgx.ReadOnly)
 	if err != nil {
 		return nil, err
 	}
-	return newPlainTx(native, p.source), nil
+	native, err := p.native.BeginTx(ctx, options)
+	if err != nil {
+		end()
+		return nil, err
+	}
+	return newPlainTx(native, p.source, end), nil
 }
 
 // Ping is not part of any transaction.

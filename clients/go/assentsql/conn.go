@@ -6,6 +6,7 @@ import (
 	"database/sql/driver"
 	"errors"
 
+	"assent.example/assent.git/clients/go/internal/branch/outside"
 	"assent.example/assent.git/clients/go/internal/branch/own"
 	"assent.example/assent.git/clients/go/internal/drivers"
 	"assent.example/assent.git/clients/go/internal/values"
@@ -19,6 +20,7 @@ type conn struct {
 	host     own.Host  // The transaction of session, if any.
 	pinned   *sql.Conn // The pool's connection, if any.
 	plainTx  *sql.Tx   // A transaction on pinned.
+	endPlain func()    // Reports the end of plainTx.
 	member   *own.Tx   // A sql.Tx in host.
 	inMember *Handle   // For the statements of member.
 	prepared map[*connStmt]preparedIn
@@ -47,6 +49,19 @@ func (c *conn) use(ctx context.Context, f func(session) error) error {
 		}
 	}
 	return f(c.session)
+}
+
+// bypasses reports whether a call would run on the pool, and not in a plain transaction that was admitted as a whole.
+func (c *conn) bypasses(ctx context.Context) bool {
+	return c.host == nil && c.plainTx == nil && own.HostOf(ctx) == nil
+}
+
+// admit precedes the execution of a statement.
+func (c *conn) admit(ctx context.Context, query string) error {
+	if c.bypasses(ctx) {
+		return outside.Admit(ctx, c.source.Resource, query)
+	}
+	return nil
 }
 
 // pin takes a connection of the pool. After driver.ErrBadConn it tries the other idle ones, because the retries
@@ -108,6 +123,9 @@ func (c *conn) Close() error {
 func (c *conn) CheckNamedValue(*driver.NamedValue) error { return nil }
 
 func (c *conn) ExecContext(ctx context.Context, query string, values []driver.NamedValue) (result driver.Result, err error) {
+	if err := c.admit(ctx, query); err != nil {
+		return nil, err
+	}
 	err = c.use(ctx, func(s session) (err error) {
 		result, err = s.execText(ctx, query, arguments(values))
 		return err
@@ -116,6 +134,9 @@ func (c *conn) ExecContext(ctx context.Context, query string, values []driver.Na
 }
 
 func (c *conn) QueryContext(ctx context.Context, query string, values []driver.NamedValue) (rows driver.Rows, err error) {
+	if err := c.admit(ctx, query); err != nil {
+		return nil, err
+	}
 	err = c.use(ctx, func(s session) (err error) {
 		rows, err = s.queryText(ctx, query, arguments(values))
 		return err
@@ -133,11 +154,15 @@ func (c *conn) Ping(ctx context.Context) error {
 
 func (c *conn) BeginTx(ctx context.Context, options driver.TxOptions) (driver.Tx, error) {
 	mode := sql.TxOptions{Isolation: sql.IsolationLevel(options.Isolation), ReadOnly: options.ReadOnly}
-	err := c.use(ctx, func(s session) (err error) {
+	if c.bypasses(ctx) {
+		return c.beginPlain(ctx, mode)
+	}
+	err := c.use(ctx, func(s session) error {
 		handle, inTransaction := s.(*Handle)
 		if !inTransaction {
-			c.plainTx, err = c.pinned.BeginTx(ctx, &mode)
-			return err
+			return c.refuseSecondTx()
+		} else if c.member != nil {
+			return handle.branch.Fail(c.refuseSecondTx())
 		}
 		member, err := handle.branch.Begin(ctx, mode)
 		if err == nil {
@@ -146,6 +171,24 @@ func (c *conn) BeginTx(ctx context.Context, options driver.TxOptions) (driver.Tx
 		return err
 	})
 	if err != nil {
+		return nil, err
+	}
+	return connTx{c}, nil
+}
+
+func (c *conn) refuseSecondTx() error {
+	return values.Invalid("%s: another sql.Tx of this sql.Conn is still open: use that one, or end it first", c.source.Resource)
+}
+
+func (c *conn) beginPlain(ctx context.Context, mode sql.TxOptions) (_ driver.Tx, err error) {
+	if c.endPlain, err = outside.Begin(ctx, c.source.Resource, mode.ReadOnly); err != nil {
+		return nil, err
+	}
+	if err := c.use(ctx, func(session) (err error) {
+		c.plainTx, err = c.pinned.BeginTx(ctx, &mode)
+		return err
+	}); err != nil {
+		c.endPlain()
 		return nil, err
 	}
 	return connTx{c}, nil
@@ -166,6 +209,7 @@ func (tx connTx) Rollback() error {
 func (tx connTx) end() (ended driver.Tx) {
 	if ended = tx.member; tx.plainTx != nil {
 		ended, tx.session, tx.host = tx.plainTx, plainSession{tx.pinned}, nil
+		tx.endPlain()
 	}
 	tx.member, tx.inMember, tx.plainTx = nil, nil, nil
 	return ended

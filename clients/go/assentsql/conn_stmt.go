@@ -55,6 +55,9 @@ func (c *conn) forget(statement *connStmt) error {
 }
 
 func (s *connStmt) run(ctx context.Context, f func(sessionStmt) error) error {
+	if err := s.conn.admit(ctx, s.query); err != nil {
+		return err
+	}
 	if s.conn.session == nil && own.HostOf(ctx) == nil { // Any connection will do, and the pool keeps it prepared.
 		native, err := s.shared.get(ctx, s.conn.pool, s.query)
 		if err != nil {

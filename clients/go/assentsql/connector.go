@@ -14,7 +14,8 @@ import (
 const idleConnsMax = 1024
 
 // OpenDB returns a database that takes its connections from the pool. A statement or a sql.Tx whose context
-// carries an Assent transaction becomes part of that transaction. All others run on the pool unchanged.
+// carries an Assent transaction becomes part of that transaction. All others run on the pool; with
+// Config.Safeguards, a write or a sql.Tx then needs the context of assent.WithoutTransaction.
 //
 // Give the result to the application and its ORM. Set the limits and lifetimes of connections on the pool, not
 // on the result. Closing the result closes the pool.

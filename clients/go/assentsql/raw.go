@@ -3,6 +3,8 @@ package assentsql
 import (
 	"context"
 	"database/sql"
+
+	"assent.example/assent.git/clients/go/internal/branch/outside"
 )
 
 // Raw is Conn.Raw for a connection of OpenDB: f receives the real driver's connection, such as pgx's
@@ -21,6 +23,11 @@ func Raw(ctx context.Context, connection *sql.Conn, f func(driverConn any) error
 }
 
 func (c *conn) raw(ctx context.Context, f func(any) error) error {
+	if c.bypasses(ctx) {
+		if err := outside.AdmitWrite(ctx, c.source.Resource); err != nil {
+			return err
+		}
+	}
 	var handle *Handle
 	if err := c.use(ctx, func(s session) error { // It may repeat its function, which f need not allow.
 		handle, _ = s.(*Handle)

@@ -23,7 +23,6 @@ type experiment struct {
 	tables                 [2]table
 	plain, first, second   *gorm.DB // Each has its own pool. The last two are those of OpenDB.
 	local, global, service *assent.Client
-	safeguarded            *assent.Client
 }
 
 type arrangement func(ctx context.Context, trace *[]string) error
@@ -102,8 +101,7 @@ func TestDifferential(t *testing.T) {
 		t.Run(s.resource, func(t *testing.T) {
 			e := experiment{[2]table{s.table(t, tableNames[0]), s.table(t, tableNames[1])},
 				openGORM(t, s, s.pool(t), gorm.Config{}), openGORM(t, s, s.open(t), gorm.Config{}),
-				openGORM(t, s, s.open(t), gorm.Config{}), localClient(t), newClient(t, assent.Config{}), newClient(t, assent.Config{}),
-				newClient(t, assent.Config{Safeguards: true})}
+				openGORM(t, s, s.open(t), gorm.Config{}), localClient(t), newClient(t, assent.Config{}), newClient(t, assent.Config{})}
 			committed := 0
 			for seed := firstSeed; seed < firstSeed+programs; seed++ {
 				if e.compare(t, seed) {
@@ -134,23 +132,6 @@ func (e experiment) compare(t *testing.T, seed int) bool {
 	want, one := e.observe(inTransaction(e.plain, e.plain, steps)), inTransaction(e.first, e.first, steps)
 	check("one database", e.observe(inScope(e.local, one)), want)
 	check("DecideAtCommit", e.observe(inScope(e.local, one, assent.DecideAtCommit())), want)
-
-	// Each top-level step is a transaction of its own, whose failure the scope survives.
-	handled := func(db *gorm.DB) arrangement {
-		return func(ctx context.Context, trace *[]string) error {
-			for _, s := range steps {
-				if err := inTransaction(db, db, []step{s})(ctx, trace); errors.Is(err, pgx.ErrTxCommitRollback) {
-					return err
-				}
-			}
-			return nil
-		}
-	}
-	if !separable { // The other programs run in two services instead.
-		if separate := e.observe(handled(e.plain)); separate.result == "ok" {
-			check("handled failures", e.observe(inScope(e.safeguarded, handled(e.first))), separate)
-		}
-	}
 
 	split := map[string]arrangement{"two databases": inScope(e.global, inTransaction(e.first, e.second, steps))}
 	if separable {

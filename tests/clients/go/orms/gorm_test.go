@@ -91,6 +91,25 @@ func TestGORMInTheTransactionOfATest(t *testing.T) {
 	}
 }
 
+func TestGORMNeedsAContextWithSafeguards(t *testing.T) {
+	newClient(t, assent.Config{Safeguards: true})
+	for _, s := range servers {
+		db := openGORM(t, s, s.open(t), gorm.Config{})
+		outside := db.WithContext(assent.WithoutTransaction(ctx))
+		is(t, db.AutoMigrate(&Item{}), assent.ErrInvalid)
+		must(t, outside.AutoMigrate(&Item{}))
+		must(t, outside.AutoMigrate(&Item{}))
+		must(t, outside.Create(&Item{1, 1}).Error)
+		for _, session := range []gorm.Session{{}, {SkipDefaultTransaction: true}, {SkipDefaultTransaction: true, PrepareStmt: true}} {
+			is(t, db.Session(&session).Create(&Item{2, 2}).Error, assent.ErrInvalid)
+			var items []Item
+			must(t, db.Session(&session).Find(&items).Error)
+			equal(t, len(items), 1)
+		}
+		must(t, outside.Migrator().DropTable(&Item{}))
+	}
+}
+
 func TestGORMMigratesOutsideAScope(t *testing.T) {
 	for _, s := range servers {
 		db := openGORM(t, s, s.open(t), gorm.Config{})

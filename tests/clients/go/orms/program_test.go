@@ -1,10 +1,12 @@
 package orms
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"math/rand/v2"
 
+	"assent.example/assent.git/clients/go/assent"
 	"github.com/go-sql-driver/mysql"
 	"github.com/jackc/pgx/v5/pgconn"
 	"gorm.io/gorm"
@@ -23,8 +25,9 @@ type step struct {
 	Verb       string
 	Table      int
 	ID, Amount int
-	Prepared   bool // It runs in a prepared session.
-	Caught     bool // The program continues after its error.
+	Prepared   bool           // It runs in a prepared session.
+	Caught     bool           // The program continues after its error.
+	Scope      *assent.Client // If set, a block is a nested scope of this client.
 	Children   []step
 }
 
@@ -132,7 +135,13 @@ func (h handles) block(s step, trace *[]string) (err error) {
 			panic(panicked)
 		}
 	}()
-	return h.transaction(func(h handles) error {
+	enter := h.transaction
+	if s.Scope != nil {
+		enter = func(f func(handles) error) error {
+			return s.Scope.Scope(h[0].Statement.Context, func(ctx context.Context) error { return f(on(ctx, h[0], h[1])) })
+		}
+	}
+	return enter(func(h handles) error {
 		if err := h.run(s.Children, trace); err != nil || s.Verb == "block" {
 			return err
 		} else if s.Verb == "panicking block" {

@@ -98,7 +98,7 @@ func forEachLocalDriver(t *testing.T, test func(*testing.T, localFixture)) {
 // keeps also checks that the pool's connection is clean.
 func (f localFixture) keeps(rows string) {
 	f.t.Helper()
-	must(f.t, f.db.exec(ctx, f.insert("z")))
+	must(f.t, f.db.exec(assent.WithoutTransaction(ctx), f.insert("z")))
 	f.holdsIn(f.db.resource, rows+"z")
 	f.exec(f.db.resource, "DELETE FROM "+f.name)
 }
@@ -137,7 +137,7 @@ func forEachOrder(t *testing.T, test func(*testing.T, pair)) {
 func (p pair) keeps(inFirst, inSecond string) {
 	p.t.Helper()
 	want := map[string]string{p.first.resource: inFirst + "z", p.second.resource: inSecond + "z"}
-	must(p.t, p.writeBoth(ctx, "z"))
+	must(p.t, p.writeBoth(assent.WithoutTransaction(ctx), "z"))
 	p.holds(want[pg], want[my])
 	p.exec(pg, "DELETE FROM "+p.name)
 	p.exec(my, "DELETE FROM "+p.name)

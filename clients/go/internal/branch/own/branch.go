@@ -30,7 +30,8 @@ type Settings struct {
 	InJoin       bool
 	PrimaryCheck time.Duration
 	TestMode     bool
-	Safeguards   bool
+	Safeguards   *values.Safeguards
+	Nesting      *Nesting
 	// TxDecides reports whether the Tx that is ending stands for the whole transaction. It may be nil.
 	TxDecides func() bool
 }
@@ -53,6 +54,7 @@ type Branch struct {
 	guard      guard
 	vote       vote
 	member     member
+	history    history
 	begin      []string   // The statements that began the transaction on the connection.
 	local      *localTx   // Nil unless Local.
 	promotion  *promotion // Nil unless it was promoted.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"strings"
 
+	pb "assent.example/assent.git/clients/go/assentv1"
 	"assent.example/assent.git/clients/go/internal/drivers"
 	"assent.example/assent.git/clients/go/internal/generated/dberrors"
 )
@@ -126,6 +127,10 @@ func (b *Branch) checkXAServer(ctx context.Context) error {
 
 func (b *Branch) failToPrepare(ctx context.Context, phase dberrors.Phase, what string, err error) *Failure {
 	failure := b.failure(ctx, phase, what+" failed on its connection", drivers.Describe(err))
+	if failure.Cause == pb.BranchCause_BRANCH_CAUSE_NOT_PREPARABLE && strings.Contains(err.Error(), "NOTIFY") {
+		failure.Message += ": notify in Tx.OnCommit instead; for River, insert the job as scheduled, with " +
+			"InsertOpts.ScheduledAt or the hook in Assent's Go guide"
+	}
 	switch {
 	case b.guard.broken:
 	case !b.steps.TiedToSession:

@@ -19,7 +19,7 @@ type guard struct {
 	broken      bool            // The connection must not be used again.
 	failure     *Failure        // The first one that has not been undone.
 	lastFailure *Failure        // Even if it has been undone.
-	rolledBack  bool            // A Tx has undone lastFailure, and no statement has followed.
+	rolledBack  bool            // A Tx or a scope has undone lastFailure, and no statement has followed.
 	savepoints  map[string]bool // Those that were set before failure.
 	stack       savepointStack
 	statements  map[io.Closer]*Tx // With the Tx that has prepared each, or nil.
@@ -31,10 +31,10 @@ func (g *guard) record(failure *Failure) {
 	}
 }
 
-func (g *guard) track(commands []sqltext.Command, succeeded bool) {
+func (g *guard) track(commands []sqltext.Command, succeeded bool, origin savepoint) {
 	for _, command := range commands {
 		if succeeded {
-			g.stack.track(command)
+			g.stack.track(command, origin)
 		}
 		switch {
 		case command.Verb == sqltext.Savepoint && succeeded && g.failure == nil:
@@ -91,13 +91,10 @@ func (b *Branch) Admit(op *work.Operation, texts []string) (*Call, error) {
 	if b.guard.broken {
 		return nil, b.guard.failure
 	}
-	dialect := sqltext.MySQL
-	if b.session.PostgreSQL {
-		dialect = sqltext.PostgreSQL
-		if b.conn.Status() == drivers.StatusIdle { // The statement would commit independently.
-			return nil, b.refuseEnded()
-		}
+	if b.session.PostgreSQL && b.conn.Status() == drivers.StatusIdle { // The statement would commit independently.
+		return nil, b.refuseEnded()
 	}
+	dialect := b.dialect()
 	var commands []sqltext.Command
 	for _, sql := range texts {
 		if b.steps.Serializable {
@@ -114,6 +111,13 @@ func (b *Branch) Admit(op *work.Operation, texts []string) (*Call, error) {
 		}
 	}
 	return &Call{branch: b, op: op, commands: commands}, nil
+}
+
+func (b *Branch) dialect() sqltext.Dialect {
+	if b.session.PostgreSQL {
+		return sqltext.PostgreSQL
+	}
+	return sqltext.MySQL
 }
 
 func (b *Branch) refuseEnded() error {
@@ -183,7 +187,11 @@ func (c *Call) End(err error) error {
 			b.guard.lastFailure = failure
 		}
 	}
-	b.guard.track(c.commands, err == nil)
+	var origin savepoint
+	if len(c.commands) > 0 && c.tx != nil {
+		origin = savepoint{tx: c.tx, at: len(b.history.authors), since: b.settings.Nesting.checkpoint(c.tx)}
+	}
+	b.guard.track(c.commands, err == nil, origin)
 	c.ended = true
 	c.op.End(nil)
 	return err

@@ -35,9 +35,13 @@ type Host interface {
 	Fail(err error)
 	// TestMode is that of the client's configuration.
 	TestMode() bool
+	// Scope is the nested scope of the context that carries the Host.
+	Scope() *Scope
+	// HeaderForOneCall is Tx.Header for a call that starts now, and sends one request.
+	HeaderForOneCall() (string, error)
 }
 
-// HostKey is the context key of a Host.
+// HostKey is the context key of a Host, or of the mark that replaces it in package outside.
 type HostKey struct{}
 
 // Handle is what the handles of the adapters have in common.
@@ -67,9 +71,9 @@ func HostOf(ctx context.Context) Host {
 	return host
 }
 
-// Fail prevents the commit, and returns err.
+// Fail prevents the commit unless err is nil, and returns err.
 func (h Handle) Fail(err error) error {
-	if h.host != nil {
+	if h.host != nil && err != nil {
 		h.host.Fail(err)
 	}
 	return err
@@ -81,11 +85,27 @@ func (h Handle) Enter(ctx context.Context, texts ...string) (*Call, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := call.branch.beforeStatement(call.Context(), h.tx); err != nil {
+	b, by := call.branch, h.author(ctx, call.branch.settings.Nesting)
+	scopes, err := b.settings.Nesting.record(by, b, h)
+	if err == nil && h.tx != nil {
+		err = b.admitInTx(h.tx, texts, call.commands)
+	}
+	if err != nil {
+		return nil, call.op.End(err)
+	}
+	if err := b.beforeStatement(call.Context(), by, scopes); err != nil {
 		call.commands = nil
 		return nil, h.Fail(call.End(err))
 	}
 	return call, nil
+}
+
+func (h Handle) author(ctx context.Context, nesting *Nesting) author {
+	by := author{tx: h.tx, ofHandle: h.host.Scope()}
+	if host := HostOf(ctx); host != nil && host.Scope() != nil && host.Scope().nesting == nesting {
+		by.ofCtx = host.Scope()
+	}
+	return by
 }
 
 // Borrow starts a call that runs no statement of the application. The caller must end it.

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"sync/atomic"
 
+	"assent.example/assent.git/clients/go/internal/branch/sqltext"
 	"assent.example/assent.git/clients/go/internal/values"
 )
 
@@ -16,10 +17,11 @@ var ErrRolledBack = errors.New("assent: a sql.Tx or a nested scope was rolled ba
 
 // member is the application's view of a branch as a series of sql.Tx.
 type member struct {
-	mode    sql.TxOptions
-	open    atomic.Bool // A sql.Tx has not ended.
-	worked  bool        // The database's transaction has had a statement of the application.
-	foreign int         // Counts the statements outside any Tx.
+	mode       sql.TxOptions
+	open       atomic.Int32 // Counts the Tx that have not ended.
+	overlapped bool         // Two have been open at once.
+	locker     *Tx          // The last one that has locked rows with FOR UPDATE.
+	worked     bool         // The database's transaction has had a statement of the application.
 }
 
 var isolationLevels = map[sql.IsolationLevel]string{
@@ -62,19 +64,30 @@ func (b *Branch) withMode(begin []string) []string {
 func (b *Branch) ReadOnly() bool { return b.member.mode.ReadOnly }
 
 // HasOpenTx reports whether a sql.Tx has neither committed nor rolled back. The caller need not hold the turn.
-func (b *Branch) HasOpenTx() bool { return b.member.open.Load() }
+func (b *Branch) HasOpenTx() bool { return b.OpenTxCount() > 0 }
+
+// OpenTxCount counts those.
+func (b *Branch) OpenTxCount() int { return int(b.member.open.Load()) }
 
 var errNoSavepoint = fmt.Errorf("%w; with Config.Safeguards, a sql.Tx undoes only its own statements", ErrRolledBack)
 
+const txIsNoSavepoint values.Hazard = "the rollback of a sql.Tx has rolled back its whole Assent transaction"
+
 // Tx is one sql.Tx in a branch.
 type Tx struct {
-	ctx      context.Context
-	handle   Handle
-	readOnly bool
-	undoable bool                      // Its rollback undoes only its own statements.
-	decides  func() bool               // Settings.TxDecides.
-	start    atomic.Pointer[undoPoint] // Nil before its first statement.
+	ctx           context.Context
+	handle        Handle
+	settings      *Settings
+	readOnly      bool
+	undoable      bool       // Its rollback undoes only its own statements.
+	since         checkpoint // Set with undoable.
+	scopes        int        // Those of Nesting.scopes that it contains entirely. Guarded by Nesting.mu.
+	worked, ended atomic.Bool
 }
+
+func (tx *Tx) owns(by author) bool { return by.tx == tx }
+
+func (tx *Tx) over() bool { return tx.ended.Load() }
 
 // Begin sends nothing. The first statement begins the branch, with the mode of its first Tx.
 // The Tx is a savepoint if Settings.Safeguards is set.
@@ -86,16 +99,19 @@ func (h Handle) Begin(ctx context.Context, mode sql.TxOptions) (*Tx, error) {
 		switch {
 		case mode.Isolation != sql.LevelDefault && isolationLevels[mode.Isolation] == "":
 			return values.Invalid("%s: the isolation level %v is not supported", resource, mode.Isolation)
-		case m.open.Load(): // They would share a session, including its savepoints and settings.
-			return values.Invalid("%s: another sql.Tx of this transaction is still open: use that one, or end it first", resource)
-		case !b.used:
+		case b.HasOpenTx() && !b.settings.Safeguards.On():
+			return values.Invalid("%s: another sql.Tx of this transaction is still open: use that one, end it first, or "+
+				"set Config.Safeguards", resource)
+		case !b.used && !b.HasOpenTx():
 			m.mode = mode
 		case mode.ReadOnly != m.mode.ReadOnly || mode.Isolation != sql.LevelDefault && mode.Isolation != m.mode.Isolation:
 			return values.Invalid("%s: the options %+v differ from %+v, with which this database's transaction has begun: "+
 				"pass the same options to each BeginTx, and call it before the first statement", resource, mode, m.mode)
 		}
-		m.open.Store(true)
-		tx.undoable, tx.decides = b.settings.Safeguards, b.settings.TxDecides
+		m.overlapped = m.open.Add(1) > 1 || m.overlapped
+		if tx.settings = &b.settings; b.settings.Safeguards.On() {
+			tx.MakeUndoable()
+		}
 		return nil
 	})
 	if err != nil {
@@ -105,7 +121,7 @@ func (h Handle) Begin(ctx context.Context, mode sql.TxOptions) (*Tx, error) {
 }
 
 // MakeUndoable makes the Tx a savepoint in any case. It must precede the first statement.
-func (tx *Tx) MakeUndoable() { tx.undoable = true }
+func (tx *Tx) MakeUndoable() { tx.undoable, tx.since = true, tx.settings.Nesting.checkpoint(tx) }
 
 // Handle returns the handle for the statements of the Tx.
 func (tx *Tx) Handle() Handle { return tx.handle }
@@ -122,34 +138,47 @@ func (tx *Tx) Commit() error {
 func (tx *Tx) Rollback() error {
 	// After the end of its context, database/sql rolls back in another goroutine, for which no caller can wait.
 	cancelled := tx.ctx.Err() != nil
-	if !tx.readOnly && (cancelled || tx.decides != nil && tx.decides()) {
-		tx.handle.Fail(ErrRolledBack)
-	} else if !tx.readOnly && !tx.undoable {
-		tx.handle.Fail(errNoSavepoint)
-	} else if !cancelled && tx.start.Load() != nil {
-		tx.undo()
+	if !tx.readOnly {
+		tx.handle.Fail(tx.whyNoUndo(cancelled))
+	}
+	if !cancelled && tx.undoable && tx.worked.Load() {
+		tx.handle.undo(tx)
 	}
 	_ = tx.end() // The whole transaction reports it.
 	return nil
 }
 
-func (tx *Tx) undo() {
-	call, err := tx.handle.Borrow()
-	if err != nil {
-		return // The whole transaction has failed or ended.
+func (tx *Tx) whyNoUndo(cancelled bool) error {
+	switch s := tx.settings; {
+	case cancelled, s.TxDecides != nil && s.TxDecides():
+		return ErrRolledBack
+	case !tx.undoable:
+		s.Safeguards.Warn(txIsNoSavepoint)
+		return errNoSavepoint
 	}
-	if err := call.branch.undo(call.Context(), tx); err != nil {
-		tx.handle.Fail(err)
+	return tx.settings.Nesting.whyIrreversible(tx, tx.since)
+}
+
+// admitInTx refuses a statement that would not have the effect that it has in a transaction with its own session.
+func (b *Branch) admitInTx(tx *Tx, texts []string, commands []sqltext.Command) error {
+	for _, text := range texts {
+		if m := &b.member; b.settings.Safeguards.On() && m.locker != tx && sqltext.LocksForUpdate(text, b.dialect()) {
+			if m.locker != nil && !m.locker.over() {
+				return values.Invalid("%s: two open sql.Tx use FOR UPDATE, but they share a session, so their locks would "+
+					"not exclude each other: run them one after another", b.Source.Resource)
+			}
+			m.locker = tx
+		}
 	}
-	call.End(nil)
+	return b.checkRollbacks(tx, commands)
 }
 
 // end returns why the whole transaction can't commit, if it can't. If that no longer accepts calls, it has not
 // recorded a rollback either, so the Tx must still count as open.
 func (tx *Tx) end() error {
 	return tx.handle.host.WithBranch(context.Background(), tx.handle.source, func(b *Branch) error {
-		b.member.open.Store(false)
-		if !b.used {
+		tx.ended.Store(true)
+		if b.member.open.Add(-1) == 0 && !b.used {
 			b.member.mode = sql.TxOptions{}
 		}
 		if failure := b.Failure(); failure != nil {

@@ -35,19 +35,12 @@ func (h Handle) Savepoint(ctx context.Context, f func() error) (err error) {
 // Nest begins a nested transaction on the handle of a Tx, in PostgreSQL.
 func (h Handle) Nest(ctx context.Context) (driver.Tx, error) {
 	nested := &nestedTx{handle: h, name: newSavepointName()}
-	sql := "SAVEPOINT " + nested.name
-	call, err := h.Enter(ctx, sql)
-	if err != nil {
-		return nil, err
-	}
-	nested.foreign = call.branch.member.foreign
-	return nested, call.End(call.Conn().Exec(call.Context(), sql))
+	return nested, h.exec(ctx, "SAVEPOINT "+nested.name)
 }
 
 type nestedTx struct {
-	handle  Handle
-	name    string
-	foreign int // As in member, at the savepoint.
+	handle Handle
+	name   string
 }
 
 func (n *nestedTx) Commit() error {
@@ -61,9 +54,7 @@ func (n *nestedTx) Rollback() error {
 	if err != nil {
 		return err
 	}
-	if call.branch.member.foreign != n.foreign {
-		return call.op.End(errSharedRollback)
-	} else if needsNewTransaction(call.branch.Failure()) {
+	if needsNewTransaction(call.branch.Failure()) {
 		return call.op.End(ErrRolledBack)
 	}
 	return call.End(call.Conn().Exec(call.Context(), sql))

@@ -8,98 +8,189 @@ import (
 	"assent.example/assent.git/clients/go/internal/branch/sqltext"
 	"assent.example/assent.git/clients/go/internal/drivers"
 	"assent.example/assent.git/clients/go/internal/generated/dberrors"
+	"assent.example/assent.git/clients/go/internal/values"
 )
 
-// This file undoes the statements of one Tx. A Tx that has the first statement of its branch needs no savepoint,
-// because the branch can begin again. It therefore sends only what it would send without Assent, and may still
-// use SET TRANSACTION, which PostgreSQL refuses after a savepoint.
+// This file undoes the statements of a Tx or a nested scope in one branch. One that has the first statement of the
+// branch needs no savepoint, because the branch can begin again. It therefore sends only what it would send without
+// Assent, and may still use SET TRANSACTION, which PostgreSQL refuses after a savepoint.
 
 var errSharedRollback = fmt.Errorf("%w, because it would have undone other statements: while a transaction is open, "+
 	"run all statements of its database through it", ErrRolledBack)
 
-// undoPoint is the state of a branch before the first statement of a Tx.
+const inexactRollback values.Hazard = "a rollback to a savepoint has undone the statements of others, or has left " +
+	"the work of a called service or an agent in place"
+
+// unit is a *Tx or a *Scope.
+type unit interface {
+	owns(author) bool
+	over() bool
+}
+
+// undoPoint is the state of a branch before the first statement of a unit.
 type undoPoint struct {
-	savepoint string // Empty if the branch must begin again.
-	foreign   int    // As in member.
-	failed    bool   // The branch had a failure, so no savepoint was set.
+	owner     unit
+	savepoint *savepoint // Nil if the branch must begin again.
+	at        int        // The length of history.authors.
+	failed    bool       // The branch had a failure, so no savepoint was set.
 	local     bool
 }
 
-// savepointStack follows the savepoints of the session, including the application's.
-type savepointStack struct {
-	names  []string
-	latest string // The last one of a Tx.
-	count  int
+// history has the undo points of a branch, and the authors of the statements since the first one.
+type history struct {
+	points  []undoPoint
+	authors []author
 }
 
-func (s *savepointStack) track(command sqltext.Command) {
-	if command.Verb == sqltext.Savepoint {
-		s.names = append(s.names, command.Name)
-		return
+func (h *history) find(owner unit) (undoPoint, bool) {
+	for _, point := range h.points {
+		if point.owner == owner {
+			return point, true
+		}
 	}
-	kept := len(s.names)
-	for kept > 0 && s.names[kept-1] != command.Name {
-		kept--
-	}
-	if kept > 0 && command.Verb == sqltext.Release {
-		kept--
-	}
-	s.names = s.names[:kept]
+	return undoPoint{}, false
 }
 
-// setSavepoint replaces the savepoint of the previous Tx, which saves each Commit a round trip. It keeps that one
-// if the application has set another since, which a release would destroy.
-func (b *Branch) setSavepoint(ctx context.Context) (name string, err error) {
-	s := &b.guard.stack
+func (h *history) needs(s *savepoint) bool {
+	for _, point := range h.points {
+		if point.savepoint == s {
+			return true
+		}
+	}
+	return false
+}
+
+// keep forgets all that has followed a position, and the points of units that are over.
+func (h *history) keep(before int) {
+	kept := h.points[:0]
+	for _, point := range h.points {
+		if point.at < before && !point.owner.over() {
+			kept = append(kept, point)
+		}
+	}
+	if h.points, h.authors = kept, h.authors[:before]; len(kept) == 0 {
+		h.authors = h.authors[:0]
+	}
+}
+
+// shared reports whether a statement since that position is not the unit's.
+func (h *history) shared(since int, owner unit) bool {
+	for _, by := range h.authors[since:] {
+		if !owner.owns(by) {
+			return true
+		}
+	}
+	return false
+}
+
+// setSavepoint replaces the savepoints of earlier units, which saves each Commit a round trip. It keeps those
+// below one of the application, which a release would destroy.
+func (b *Branch) setSavepoint(ctx context.Context) (*savepoint, error) {
+	stack := b.guard.stack
+	kept := len(stack)
+	for kept > 0 && stack[kept-1].internal && !b.history.needs(stack[kept-1]) {
+		kept--
+	}
+	set := &savepoint{name: fmt.Sprint("ASSENT_TX_", kept+1), internal: true} // sqltext reports names in upper case.
 	var statements []string
-	if last := len(s.names) - 1; last < 0 || s.names[last] != s.latest {
-		s.count++
-		s.latest = fmt.Sprint("ASSENT_TX_", s.count) // sqltext reports names in upper case.
-		s.names = append(s.names, s.latest)
-	} else if b.session.PostgreSQL { // MariaDB and MySQL replace a savepoint of the same name.
-		statements = append(statements, "RELEASE SAVEPOINT "+s.latest)
+	if kept < len(stack) && b.session.PostgreSQL { // MariaDB and MySQL replace a savepoint of the same name.
+		statements = append(statements, "RELEASE SAVEPOINT "+set.name)
 	}
-	return s.latest, b.run(ctx, b.combine(append(statements, "SAVEPOINT "+s.latest)...))
+	b.guard.stack = append(stack[:kept], set)
+	return set, b.run(ctx, b.combine(append(statements, "SAVEPOINT "+set.name)...))
 }
 
-// beforeStatement counts a statement of tx, which is nil for one outside any Tx.
-func (b *Branch) beforeStatement(ctx context.Context, tx *Tx) (err error) {
-	m := &b.member
-	first := !m.worked
-	m.worked, b.guard.rolledBack = true, false
-	if tx == nil || !tx.undoable {
-		m.foreign++
-		return nil
+// beforeStatement sets the undo points that the statement's Tx and scopes still lack.
+func (b *Branch) beforeStatement(ctx context.Context, by author, scopes []*Scope) (err error) {
+	h, first := &b.history, !b.member.worked
+	b.member.worked, b.guard.rolledBack = true, false
+	h.keep(len(h.authors))
+	var lacking []unit
+	consider := func(owner unit) {
+		if _, found := h.find(owner); !found {
+			lacking = append(lacking, owner)
+		}
 	}
-	if tx.start.Load() != nil {
-		return nil
+	for _, scope := range scopes {
+		consider(scope)
 	}
-	start := &undoPoint{foreign: m.foreign, failed: b.guard.failure != nil, local: b.Local()}
-	if !start.failed && (!first || b.steps.Serializable) { // A new transaction would lose the record of its reads.
+	if by.tx != nil {
+		by.tx.worked.Store(true)
+		consider(by.tx)
+	}
+	start := undoPoint{at: len(h.authors), failed: b.guard.failure != nil, local: b.Local()}
+	undoable := len(lacking) > 0 && (by.tx == nil || by.tx.undoable)
+	if undoable && !start.failed && (!first || b.steps.Serializable) { // A new transaction would lose the record of its reads.
 		start.savepoint, err = b.setSavepoint(ctx)
 	}
-	tx.start.Store(start)
+	for _, start.owner = range lacking {
+		h.points = append(h.points, start)
+	}
+	if len(h.points) > 0 {
+		h.authors = append(h.authors, by)
+	}
 	return err
 }
 
-// undo returns an error if the whole transaction must be rolled back instead.
-func (b *Branch) undo(ctx context.Context, tx *Tx) error {
-	start, failure := tx.start.Load(), b.guard.failure
+// undo fails the whole transaction, unless it can undo the unit's statements in this branch and no others.
+func (h Handle) undo(owner unit) {
+	call, err := h.Borrow()
+	if err != nil {
+		return // The whole transaction has failed or ended.
+	}
+	h.Fail(call.branch.undo(call.Context(), owner))
+	call.End(nil)
+}
+
+func (b *Branch) undo(ctx context.Context, owner unit) error {
+	start, found := b.history.find(owner)
+	failure := b.guard.failure
+	tx, isTx := owner.(*Tx)
 	switch {
-	case tx.readOnly && failure == nil:
+	case !found, isTx && tx.readOnly && failure == nil:
 		return nil
 	case start.failed, needsNewTransaction(failure):
 		return ErrRolledBack
-	case start.foreign != b.member.foreign:
+	case start.savepoint != nil && b.guard.stack.find(start.savepoint.name) != start.savepoint:
+		return fmt.Errorf("%w, because a statement of the application has removed its savepoint", ErrRolledBack)
+	case b.history.shared(start.at, owner):
 		return errSharedRollback
 	}
-	b.guard.closeStatementsOf(tx)
+	if isTx {
+		b.guard.closeStatementsOf(tx)
+	}
 	if err := b.returnTo(ctx, start); err != nil {
 		b.guard.broken = true
 		b.guard.record(b.failure(ctx, dberrors.Statement, "a rollback failed on its connection", drivers.Describe(err)))
 		return ErrRolledBack
 	}
-	b.guard.failure, b.guard.rolledBack = nil, failure != nil
+	b.history.keep(start.at)
+	b.guard.failure, b.guard.rolledBack = nil, failure != nil || b.guard.rolledBack
+	return nil
+}
+
+// checkRollbacks applies the conditions of undo to the savepoints that tx has set in SQL text, as ORMs do.
+func (b *Branch) checkRollbacks(tx *Tx, commands []sqltext.Command) error {
+	for _, command := range commands {
+		if command.Verb != sqltext.RollbackTo || tx.readOnly {
+			continue
+		}
+		if err := b.whyInexact(tx, b.guard.stack.find(command.Name)); err != nil && tx.undoable {
+			return err
+		} else if err != nil {
+			b.settings.Safeguards.Warn(inexactRollback)
+		}
+	}
+	return nil
+}
+
+func (b *Branch) whyInexact(tx *Tx, target *savepoint) error {
+	switch own := target != nil && target.tx == tx; {
+	case own && b.history.shared(target.at, tx), !own && b.member.overlapped: // Another Tx may have removed or hidden it.
+		return errSharedRollback
+	case own:
+		return b.settings.Nesting.whyIrreversible(tx, target.since)
+	}
 	return nil
 }
 
@@ -112,13 +203,13 @@ func needsNewTransaction(failure *Failure) bool {
 		failure.Cause == pb.BranchCause_BRANCH_CAUSE_SERIALIZATION || failure.Cause == readOnly
 }
 
-func (b *Branch) returnTo(ctx context.Context, start *undoPoint) (err error) {
-	if start.savepoint == "" {
+func (b *Branch) returnTo(ctx context.Context, start undoPoint) (err error) {
+	if start.savepoint == nil {
 		err = b.beginAgain(ctx)
-	} else if err = b.conn.Exec(ctx, "ROLLBACK TO SAVEPOINT "+start.savepoint); err == nil {
-		b.guard.stack.track(sqltext.Command{Verb: sqltext.RollbackTo, Name: start.savepoint})
+	} else if err = b.conn.Exec(ctx, "ROLLBACK TO SAVEPOINT "+start.savepoint.name); err == nil {
+		b.guard.stack.track(sqltext.Command{Verb: sqltext.RollbackTo, Name: start.savepoint.name}, savepoint{})
 	}
-	if err != nil || b.promotion == nil || !b.session.PostgreSQL || start.savepoint != "" && !start.local {
+	if err != nil || b.promotion == nil || !b.session.PostgreSQL || start.savepoint != nil && !start.local {
 		return err
 	}
 	b.local = b.promotion.local // The rollback has removed the tag, and a new transaction has another start time.
@@ -132,7 +223,7 @@ func (b *Branch) beginAgain(ctx context.Context) (err error) {
 	if err := b.abandonWork(ctx); err != nil {
 		return err
 	}
-	b.member.worked, b.guard.stack.names = false, nil
+	b.member.worked, b.guard.stack = false, nil
 	if b.Local() && b.local.driver != nil {
 		b.local.driver, err = b.conn.(*drivers.SQL).Begin(ctx, b.member.mode)
 		return err

@@ -22,10 +22,10 @@ type querier interface {
 }
 
 type connection struct {
-	pool *sql.DB
-	conn *sql.Conn // Nil if the client takes it from the pool.
-	db   *assentsql.DB
-	open *sql.DB // For scopes: the result of OpenDB.
+	pool         *sql.DB
+	conn         *sql.Conn // Nil if the client takes it from the pool.
+	db           *assentsql.DB
+	open, second *sql.DB // For scopes: the results of OpenDB for pool, and for another pool.
 }
 
 type driver struct {
@@ -62,7 +62,7 @@ func (d *driver) run(c command) (any, error) {
 	case "transaction":
 		return nil, d.transaction(c)
 	case "context":
-		return tx.Header()
+		return d.header(tx)
 	case "snapshot":
 		return nil, d.client.Snapshot(ctx, c.Resources, d.privateBody)
 	case "run_batch":
@@ -127,10 +127,12 @@ func (d *driver) connect(c command) (err error) {
 		}
 		if old.open != nil {
 			old.open.Close()
+			old.second.Close()
 		}
 		old.pool.Close()
 	}
-	config := assent.Config{Coordinators: c.Coordinators, ResourceAgentLists: c.Agents, Safeguards: d.scopes,
+	config := assent.Config{Coordinators: c.Coordinators, ResourceAgentLists: c.Agents,
+		Safeguards: d.scopes && (c.Safeguards == nil || *c.Safeguards),
 		Timeouts: assent.Timeouts{Attempt: patience, Begin: patience, Commit: patience, Rollback: patience,
 			Work: time.Duration(c.WorkMs) * time.Millisecond, Promote: patience}}
 	if c.PromoteMs != 0 {
@@ -173,7 +175,11 @@ func (d *driver) connect(c command) (err error) {
 			pool.SetMaxOpenConns(poolSize)
 			pool.SetMaxIdleConns(poolSize)
 			if d.scopes {
-				d.own[resource] = connection{pool: pool, open: assentsql.OpenDB(resource, pool)}
+				second, err := sql.Open(source[0], source[1])
+				if err != nil {
+					return err
+				}
+				d.own[resource] = connection{pool: pool, open: assentsql.OpenDB(resource, pool), second: assentsql.OpenDB(resource, second)}
 			} else {
 				d.own[resource] = connection{pool: pool, db: assentsql.New(resource, pool)}
 			}
@@ -263,7 +269,7 @@ func (d *driver) transaction(c command) error {
 }
 
 func (d *driver) body(tx *assent.Tx) ([]byte, error) {
-	header, err := tx.Header()
+	header, err := d.header(tx)
 	if err != nil {
 		return nil, err
 	}

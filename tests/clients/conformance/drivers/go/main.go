@@ -26,6 +26,7 @@ type command struct {
 	Coordinators, Own, Resources                       []string
 	Agents                                             map[string][]string
 	Retry, Commit, Shared, Pool, Serializable          bool
+	Safeguards                                         *bool
 	Expect                                             *uint64
 	Statements                                         []command
 	WorkMs                                             int64 `json:"work_ms"`
@@ -90,7 +91,7 @@ func sendError(err error) {
 
 func main() {
 	assentsql.WatchPQNotices(pq.NoticeHandler, pq.SetNoticeHandler)
-	d := &driver{ctx: context.Background(), scopes: len(os.Args) > 1 && os.Args[1] == "scope"}
+	d := &driver{ctx: assent.WithoutTransaction(context.Background()), scopes: len(os.Args) > 1 && os.Args[1] == "scope"}
 	interrupts := make(chan os.Signal, 1)
 	signal.Notify(interrupts, os.Interrupt)
 	go func() {

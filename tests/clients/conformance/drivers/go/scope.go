@@ -5,8 +5,10 @@ import (
 	"database/sql"
 	"errors"
 	"fmt"
+	"net/http"
 
 	"assent.example/assent.git/clients/go/assent"
+	"assent.example/assent.git/clients/go/assenthttp"
 )
 
 // inContext runs all statements with one context.
@@ -30,6 +32,10 @@ func (d *driver) runWithScopes(c command) (any, error) {
 		return firstField(inContext{d.ctx, db}, c.SQL, c.Parameters...)
 	case "bypass":
 		return firstField(db, c.SQL)
+	case "outside":
+		return firstField(inContext{assent.WithoutTransaction(d.ctx), db}, c.SQL)
+	case "second_pool":
+		return firstField(inContext{d.ctx, d.own[c.Resource].second}, c.SQL)
 	case "spawn":
 		d.task = inContext{d.ctx, db}
 		return nil, nil
@@ -51,6 +57,25 @@ func (d *driver) runWithScopes(c command) (any, error) {
 		return nil, d.privateBody(nil)
 	}
 	return d.run(c)
+}
+
+// header obtains the header of a scope as an application does, by a request through the transport.
+func (d *driver) header(tx *assent.Tx) (string, error) {
+	if !d.scopes {
+		return tx.Header()
+	}
+	response, err := (&assenthttp.Transport{Base: echo{}}).RoundTrip(new(http.Request).WithContext(tx.Context()))
+	if err != nil {
+		return "", err
+	}
+	return response.Header.Get(assent.HeaderName), nil
+}
+
+// echo responds with the headers of the request, and sends nothing.
+type echo struct{}
+
+func (echo) RoundTrip(request *http.Request) (*http.Response, error) {
+	return &http.Response{Header: request.Header}, nil
 }
 
 // scope returns the panic of a hook as an error, as net/http would recover from it.
