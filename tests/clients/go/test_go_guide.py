@@ -53,5 +53,12 @@ class Guide(unittest.TestCase):
         self.assertEqual(status, 1)
         self.assertIn("0 rows, not 1", output)
 
+    def test_samples_for_frameworks_are_those_of_their_tests(self) -> None:
+        page = (ROOT / "docs/guides/go.md").read_text("utf-8")
+        samples = re.findall(r"^```go frameworks\n(.*?)^```", page, re.M | re.S)
+        self.assertTrue(samples)
+        for sample in samples:
+            self.assertIn(sample, (HERE / "orms/frameworks_test.go").read_text("utf-8"))
+
     def test_samples_are_formatted(self) -> None:
         self.assertEqual(subprocess.check_output(with_go("gofmt", "-l", self.project)), b"")
