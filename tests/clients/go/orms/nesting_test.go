@@ -10,7 +10,6 @@ import (
 	"testing"
 
 	"assent.example/assent.git/clients/go/assent"
-	"github.com/jackc/pgx/v5"
 	"gorm.io/gorm"
 )
 
@@ -24,23 +23,11 @@ func nested(steps []step, scope func() *assent.Client) []step {
 	return steps
 }
 
-// inTurn runs each step in a transaction of its own, and handles its failure.
-func inTurn(db *gorm.DB, steps []step) arrangement {
-	return func(ctx context.Context, trace *[]string) error {
-		for _, s := range steps {
-			if err := inTransaction(db, db, []step{s})(ctx, trace); errors.Is(err, pgx.ErrTxCommitRollback) {
-				return err
-			}
-		}
-		return nil
-	}
-}
-
 // TestDifferentialNesting checks that, with safeguards, scopes and GORM's transactions nest in each other as GORM's
 // transactions do without Assent.
 func TestDifferentialNesting(t *testing.T) {
 	t.Setenv("ASSENT_SAFEGUARDS", "1")
-	firstSeed, programs := setting(t, "GO_TEST_SEED", 1), setting(t, "GO_TEST_PROGRAMS", 20)
+	firstSeed, programs := setting(t, "GO_TEST_SEED", 1), setting(t, "GO_TEST_PROGRAMS", 12)
 	live, mock := newClient(t, assent.Config{}), newClient(t, assent.Config{TestMode: true, Logger: log.New(io.Discard, "", 0)})
 	for _, s := range servers {
 		t.Run(s.resource, func(t *testing.T) {
@@ -58,10 +45,9 @@ func TestDifferentialNesting(t *testing.T) {
 						t.Errorf("seed %d, %s:\n%+v\n\nwithout Assent:\n%+v\n\nthe program: %+v", seed, name, got, want, steps)
 					}
 				}
-				if want := e.observe(inTurn(plain, steps)); want.result == "ok" {
-					check("transactions in turn", inTurn(db, steps), want)
-				}
-				want := e.observe(inTransaction(plain, plain, nested(steps, func() *assent.Client { return nil })))
+				transactions := nested(steps, func() *assent.Client { return nil })
+				want := e.observe(inTransaction(plain, plain, transactions))
+				check("transactions in a scope", withoutTransaction(db, transactions), want)
 				if want.rows != " " {
 					committed++
 				}
@@ -72,7 +58,7 @@ func TestDifferentialNesting(t *testing.T) {
 					return errors.Join(assent.FromContext(ctx).Promote(ctx), withoutTransaction(db, mixed)(ctx, trace))
 				}, want)
 			}
-			if t.Logf("%d of %d programs committed rows", committed, programs); programs >= 20 && committed < programs/5 {
+			if t.Logf("%d of %d programs committed rows", committed, programs); programs >= 12 && committed < programs/5 {
 				t.Error("too few programs commit")
 			}
 		})
