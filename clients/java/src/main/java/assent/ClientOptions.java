@@ -16,6 +16,7 @@ public final class ClientOptions {
   private Timeouts timeouts = Timeouts.DEFAULT;
   private Supplier<String> traceContext = () -> "";
   private boolean localFirst;
+  private boolean safeguards;
   private boolean testMode;
   private Duration promotionTimeout = Duration.ofSeconds(2);
   private int heldSessionsMax = 64;
@@ -108,6 +109,19 @@ public final class ClientOptions {
 
   public boolean localFirst() {
     return localFirst;
+  }
+
+  /**
+   * Whether to refuse code that could commit apart from its transaction, instead of logging a
+   * warning. ASSENT_SAFEGUARDS=1 also turns them on. Default: false.
+   */
+  public ClientOptions safeguards(boolean value) {
+    safeguards = value;
+    return this;
+  }
+
+  public boolean safeguards() {
+    return safeguards;
   }
 
   /** How long a local transaction waits for a leader when it needs one. Default: 2 s. */

@@ -5,6 +5,7 @@ import assent.LockRequest;
 import assent.NamedLock;
 import assent.internal.transport.Background;
 import assent.internal.transport.Reports;
+import assent.internal.values.Safeguards;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
@@ -46,6 +47,10 @@ public final class Cluster implements AutoCloseable {
 
   public boolean isLocalFirst() {
     return shared.localFirst;
+  }
+
+  public Safeguards safeguards() {
+    return shared.safeguards;
   }
 
   public void setBoundary(Boundary value) {

@@ -180,6 +180,13 @@ public final class Enlistments {
     return used;
   }
 
+  /** Whether another connection is in use for its resource, and both are meant for writes. */
+  boolean wouldBeSecondSession(OwnBranch branch) {
+    return branches.stream().anyMatch(other -> other.isUsed()
+        && other.resource().equals(branch.resource()) && !other.lease().asksForReadOnly()
+        && !branch.lease().asksForReadOnly());
+  }
+
   /** The used connections without those that run a local transaction. */
   List<OwnBranch> usedBranches() {
     return branches.stream().filter(branch -> branch.isUsed() && !branch.isLocal()).toList();

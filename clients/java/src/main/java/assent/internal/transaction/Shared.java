@@ -7,6 +7,7 @@ import assent.internal.transport.Background;
 import assent.internal.transport.Coordinators;
 import assent.internal.transport.Liveness;
 import assent.internal.transport.Reports;
+import assent.internal.values.Safeguards;
 import java.util.Collections;
 import java.util.Set;
 import java.util.WeakHashMap;
@@ -21,6 +22,7 @@ final class Shared {
   final Timeouts timeouts;
   final boolean localFirst;
   final boolean testMode;
+  final Safeguards safeguards;
   final PromotionGate promotions;
   final Coordinators coordinators;
   final Agents agents;
@@ -38,6 +40,7 @@ final class Shared {
     timeouts = options.timeouts();
     localFirst = options.localFirst();
     testMode = options.testMode();
+    safeguards = new Safeguards(options.safeguards());
     promotions = new PromotionGate(options.promotionTimeout());
     coordinators = new Coordinators(options.coordinators(), options.tls(), timeouts.attempt());
     try {

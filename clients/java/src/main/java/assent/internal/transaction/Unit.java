@@ -145,7 +145,15 @@ public abstract class Unit implements Admission.Activity {
 
   /** Begins the branch if it has not begun. The SQL is that of its first statement, or empty. */
   public final void start(OwnBranch branch, String sql) {
-    own.ifWaiting(branch, () -> beginAtFirstUse(branch, sql));
+    own.ifWaiting(branch, () -> {
+      if (own.wouldBeSecondSession(branch) && shared.safeguards.apply("A transaction uses two "
+          + "sessions of one resource, which do not see each other's changes")) {
+        throw new InvalidRequestException(branch.resource() + ": the transaction already has a "
+            + "session there, whose changes a second pool or connection would not see: use one "
+            + "DataSource for the resource, or make the pool of a replica read-only");
+      }
+      beginAtFirstUse(branch, sql);
+    });
   }
 
   /** Registers the branch, unless Begin has done that, and begins it. */

@@ -3,12 +3,15 @@ package assent.internal.values;
 import assent.InvalidRequestException;
 import assent.Tls;
 import java.nio.file.Path;
+import java.util.Locale;
+import java.util.Objects;
 import java.util.stream.Stream;
 
 /** Reads the environment variables that all clients share. */
 public final class Environment {
   public static final String COORDINATORS = "ASSENT_COORDINATORS";
   public static final String AGENTS = "ASSENT_AGENTS";
+  static final String SAFEGUARDS = "ASSENT_SAFEGUARDS";
   private static final String CA = "ASSENT_TLS_CA_FILE";
   private static final String CERT = "ASSENT_TLS_CERT_FILE";
   private static final String KEY = "ASSENT_TLS_KEY_FILE";
@@ -25,6 +28,16 @@ public final class Environment {
   public static String agents() {
     String value = System.getenv(AGENTS);
     return value == null || value.isBlank() ? null : value;
+  }
+
+  static boolean safeguards() {
+    String value = Objects.toString(System.getenv(SAFEGUARDS), "").strip();
+    return switch (value.toLowerCase(Locale.ROOT)) {
+      case "1", "true" -> true;
+      case "0", "false", "" -> false;
+      default ->
+          throw new InvalidRequestException(SAFEGUARDS + " is '" + value + "': set it to 1 or 0");
+    };
   }
 
   /** Null if no TLS variable is set. */
