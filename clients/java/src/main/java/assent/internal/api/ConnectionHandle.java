@@ -3,6 +3,7 @@ package assent.internal.api;
 import assent.AbortCause;
 import assent.AbortedException;
 import assent.AssentException;
+import assent.internal.api.BranchSavepoint.Action;
 import assent.internal.branch.ConnectionSource;
 import assent.internal.branch.Guard;
 import assent.internal.branch.Lease;
@@ -48,10 +49,13 @@ public final class ConnectionHandle extends Handle<Connection> {
     this.explicit = explicit;
   }
 
-  /** A connection for a framework. It is outside any transaction until {@link #enlist}. */
-  public static ConnectionHandle borrow(Cluster cluster, ConnectionSource source)
-      throws SQLException {
-    return new ConnectionHandle(cluster, source.borrow(null), null, true);
+  /**
+   * A connection for a framework. It is outside any transaction until {@link #enlist}. See
+   * {@link ConnectionSource#lend}.
+   */
+  public static ConnectionHandle borrow(Cluster cluster, ConnectionSource source,
+      boolean forReading) throws SQLException {
+    return new ConnectionHandle(cluster, source.lend(forReading), null, true);
   }
 
   public Connection connection() {
@@ -297,11 +301,11 @@ public final class ConnectionHandle extends Handle<Connection> {
         if (arguments == null) {
           throw guard.refuse("rollback()", END_REMEDY);
         }
-        return savepoint("ROLLBACK TO SAVEPOINT ", BranchSavepoint.of(value, guard));
+        return savepoint(branch, Action.ROLL_BACK, BranchSavepoint.of(value, guard));
       case "setSavepoint":
-        return savepoint("SAVEPOINT ", new BranchSavepoint((String) value));
+        return savepoint(branch, Action.SET, new BranchSavepoint((String) value));
       case "releaseSavepoint":
-        return savepoint("RELEASE SAVEPOINT ", BranchSavepoint.of(value, guard));
+        return savepoint(branch, Action.RELEASE, BranchSavepoint.of(value, guard));
       case "setTransactionIsolation":
         if (branch.isWaiting()) {
           break;
@@ -330,9 +334,14 @@ public final class ConnectionHandle extends Handle<Connection> {
     return wrapped(forward(method, arguments), null);
   }
 
-  /** The driver's own savepoints would bypass the guard. */
-  private Savepoint savepoint(String command, BranchSavepoint savepoint) throws SQLException {
-    return work(null, List.of(command + savepoint.sqlName()), true, sql -> {
+  /** The guard follows savepoints by their SQL. A plain transaction sends the driver's instead. */
+  private Savepoint savepoint(OwnBranch branch, Action action, BranchSavepoint savepoint)
+      throws SQLException {
+    return work(null, List.of(savepoint.sql(action)), true, sql -> {
+      if (branch.isPlain()) {
+        savepoint.callDriver(action, target);
+        return savepoint;
+      }
       try (Statement statement = target.createStatement()) {
         statement.execute(sql);
       }

@@ -56,8 +56,8 @@ abstract sealed class BranchSql permits PostgresqlBranchSql, XaBranchSql {
 
   abstract void begin() throws SQLException;
 
-  /** Turns autocommit off until {@link #giveBack}, if a transaction of this driver needs that. */
-  abstract void leaveAutoCommit() throws SQLException;
+  /** Turns autocommit off until {@link #giveBack}, if the transaction needs that. */
+  abstract void leaveAutoCommit(boolean inXa) throws SQLException;
 
   /** Instead of {@link #begin}: makes the open local transaction the registered branch. */
   abstract void promote() throws SQLException;

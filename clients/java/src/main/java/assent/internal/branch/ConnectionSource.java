@@ -64,13 +64,32 @@ public final class ConnectionSource {
 
   /** The login is null for the pool's default. */
   public Lease borrow(Login login) throws SQLException {
-    Lease lease = connect(login);
-    // A pool may take a while to notice a connection that a branch has had to close.
-    for (int i = 0; i < CLOSED_SKIPPED_MAX && lease.driver().isClosed(); i++) {
-      lease.discard();
-      lease = connect(login);
+    return borrow(login, routing.currentPool(), false);
+  }
+
+  /**
+   * For a framework, which keeps the connection whatever the route. {@code forReading} sets the
+   * read-only mode before any other call, because a lazy data source chooses a replica by it.
+   */
+  public Lease lend(boolean forReading) throws SQLException {
+    return borrow(null, null, forReading);
+  }
+
+  private Lease borrow(Login login, Object route, boolean forReading) throws SQLException {
+    if (exhaustion == null) {
+      borrowers.put(Thread.currentThread(), Deadlines.after(SLOW_BORROW));
     }
-    return lease;
+    try {
+      Lease lease = connect(login, route, forReading);
+      // A pool may take a while to notice a connection that a branch has had to close.
+      for (int i = 0; i < CLOSED_SKIPPED_MAX && lease.driver().isClosed(); i++) {
+        lease.discard();
+        lease = connect(login, route, forReading);
+      }
+      return lease;
+    } finally {
+      borrowers.remove(Thread.currentThread());
+    }
   }
 
   /** Before a transaction's connection is handed out again. */
@@ -87,15 +106,8 @@ public final class ConnectionSource {
   }
 
   Connection open(Login login) throws SQLException {
-    if (exhaustion == null) {
-      borrowers.put(Thread.currentThread(), Deadlines.after(SLOW_BORROW));
-    }
-    try {
-      return login == null ? pool.getConnection()
-          : pool.getConnection(login.user(), login.password());
-    } finally {
-      borrowers.remove(Thread.currentThread());
-    }
+    return login == null ? pool.getConnection()
+        : pool.getConnection(login.user(), login.password());
   }
 
   /** Whether a request waits for a connection to be returned. */
@@ -104,10 +116,15 @@ public final class ConnectionSource {
         : borrowers.values().stream().anyMatch(Deadline::isExpired);
   }
 
-  private Lease connect(Login login) throws SQLException {
-    Object route = routing.currentPool();
+  private Lease connect(Login login, Object route, boolean forReading) throws SQLException {
     Connection pooled = open(login);
     try {
+      if (forReading) {
+        pooled.setReadOnly(true);
+      }
+      if (acceptsAnyDriver) {
+        pooled.getMetaData(); // A lazy data source connects now, as it does for a known driver.
+      }
       DriverConnection.Api known = api;
       if (known == null || !pooled.isWrapperFor(known.type())) {
         refuseDriverPool(pooled);
@@ -115,7 +132,7 @@ public final class ConnectionSource {
         api = known;
       }
       DriverConnection driver = new DriverConnection(known, pooled);
-      return new Lease(this, login, route, pooled, driver,
+      return new Lease(this, login, route, forReading, pooled, driver,
           sessions.computeIfAbsent(driver.connection(), key -> new Session()));
     } catch (SQLException | RuntimeException e) {
       pooled.close();
@@ -125,7 +142,7 @@ public final class ConnectionSource {
 
   /** Versions of that pool reset an aborted connection, which loses a prepared branch's work. */
   private void refuseDriverPool(Connection pooled) throws SQLException {
-    if (pool.getClass().getName().equals("org.mariadb.jdbc.MariaDbPoolDataSource")
+    if (pool.getClass().getName().startsWith("org.mariadb.jdbc.MariaDbPoolDataSource")
         || DRIVER_POOL_URL.matcher(Objects.toString(pooled.getMetaData().getURL())).find()) {
       throw new InvalidRequestException(resource + ": the pool of MariaDB Connector/J "
           + "(MariaDbPoolDataSource, pool=true) is not supported: use another, such as HikariCP");

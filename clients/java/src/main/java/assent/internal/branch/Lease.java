@@ -18,6 +18,7 @@ public final class Lease {
   private final ConnectionSource source;
   private final ConnectionSource.Login login;
   private final Object route; // See Routing.currentPool.
+  private final boolean forReading; // A lazy data source may not pass that mode on to a replica.
   private final Connection pooled;
   private final DriverConnection driver;
   private final Session session;
@@ -29,11 +30,12 @@ public final class Lease {
   private volatile boolean worked;
   private volatile boolean dirty;
 
-  Lease(ConnectionSource source, ConnectionSource.Login login, Object route, Connection pooled,
-      DriverConnection driver, Session session) {
+  Lease(ConnectionSource source, ConnectionSource.Login login, Object route, boolean forReading,
+      Connection pooled, DriverConnection driver, Session session) {
     this.source = source;
     this.login = login;
     this.route = route;
+    this.forReading = forReading;
     this.pooled = pooled;
     this.driver = driver;
     this.session = session;
@@ -79,7 +81,7 @@ public final class Lease {
   /** Whether Connection.setReadOnly is in effect, which a driver may treat as a mere hint. */
   public boolean asksForReadOnly() {
     try {
-      return pooled.isReadOnly();
+      return forReading || pooled.isReadOnly();
     } catch (SQLException closed) {
       return false;
     }

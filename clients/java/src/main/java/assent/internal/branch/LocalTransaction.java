@@ -50,10 +50,10 @@ final class LocalTransaction {
   private final String name;
   private final String xid; // Null unless it is an XA transaction.
 
-  LocalTransaction(BranchSql sql) {
+  LocalTransaction(BranchSql sql, boolean promotable) {
     this.sql = sql;
     this.lease = sql.lease;
-    if (lease.driver().usesXa()) {
+    if (promotable && lease.driver().usesXa()) {
       byte[] bits = new byte[16];
       RANDOM.nextBytes(bits);
       name = HexFormat.of().formatHex(bits);
@@ -74,11 +74,15 @@ final class LocalTransaction {
     return name;
   }
 
+  boolean isPlain() {
+    return xid == null && lease.driver().usesXa();
+  }
+
   void begin() throws SQLException {
     if (xid != null) {
       sql.start("XA START " + xid);
     }
-    sql.leaveAutoCommit();
+    sql.leaveAutoCommit(xid != null);
   }
 
   /**
@@ -142,7 +146,8 @@ final class LocalTransaction {
   private boolean endsRolledBack(Exception commitError) {
     return xid != null
         ? rollBack() && !DatabaseErrors.has(Condition.COMMIT_INTERRUPTED, Phase.COMMIT, commitError)
-        : DatabaseErrors.has(Condition.COMMIT_REJECTED, Phase.COMMIT, commitError);
+        : DatabaseErrors.has(Condition.COMMIT_REJECTED, Phase.COMMIT, commitError)
+            && (!isPlain() || rollBack()); // Restoring autocommit would commit what is left.
   }
 
   /** Returns whether the connection is clean. */

@@ -23,16 +23,11 @@ import java.util.concurrent.locks.ReentrantLock;
  */
 public final class OwnBranch {
   private enum State {
-    /** The connection is reserved, and no branch is begun on it. */
-    TAKEN,
-    /** The work may be given up at will. */
-    WORKING,
-    /** PREPARE was sent, and may have had its effect. */
-    PREPARED,
-    /** The statement that ends it may have been sent. */
-    ENDING,
-    /** The connection is released. */
-    OVER
+    TAKEN, // The connection is reserved, and no branch is begun on it.
+    WORKING, // The work may be given up at will.
+    PREPARED, // PREPARE was sent, and may have had its effect.
+    ENDING, // The statement that ends it may have been sent.
+    OVER // The connection is released.
   }
 
   /** What became of the application's attempt to finish a prepared branch. */
@@ -118,6 +113,12 @@ public final class OwnBranch {
     return local != null;
   }
 
+  /** Whether it is a local transaction of MariaDB or MySQL without XA, which can't be promoted. */
+  public boolean isPlain() {
+    LocalTransaction current = local;
+    return current != null && current.isPlain();
+  }
+
   public boolean isPrepared() {
     return state == State.PREPARED;
   }
@@ -190,10 +191,10 @@ public final class OwnBranch {
     });
   }
 
-  /** Begins the database's own transaction. */
-  public void beginUnpromoted() {
+  /** Begins the database's own transaction. On PostgreSQL it is always promotable. */
+  public void beginUnpromoted(boolean promotable) {
     start(() -> {
-      local = new LocalTransaction(sql);
+      local = new LocalTransaction(sql, promotable);
       local.begin();
     });
   }

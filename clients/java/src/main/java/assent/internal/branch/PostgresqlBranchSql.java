@@ -72,7 +72,7 @@ final class PostgresqlBranchSql extends BranchSql {
   }
 
   @Override
-  void leaveAutoCommit() throws SQLException {
+  void leaveAutoCommit(boolean inXa) throws SQLException {
     setAutoCommit(false);
   }
 

@@ -46,14 +46,14 @@ final class XaBranchSql extends BranchSql {
         throw e;
       }
     }
-    leaveAutoCommit();
+    leaveAutoCommit(true);
   }
 
   /** Only after XA START has succeeded: restoring the mode would commit a local transaction. */
   @Override
-  void leaveAutoCommit() throws SQLException {
+  void leaveAutoCommit(boolean inXa) throws SQLException {
     try {
-      if (!lease.driver().allowsXaInAutoCommit() && lease.connection().getAutoCommit()) {
+      if (!(inXa && lease.driver().allowsXaInAutoCommit()) && lease.connection().getAutoCommit()) {
         lease.connection().setAutoCommit(false);
         autoCommitSuspended = true;
       }

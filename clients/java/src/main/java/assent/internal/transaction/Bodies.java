@@ -40,7 +40,7 @@ public final class Bodies {
     while (true) {
       RootUnit unit = units.get();
       if (!(unit instanceof SnapshotUnit)) {
-        if (unit instanceof TestModeUnit && isNested()) {
+        if (unit instanceof TestModeUnit && isNested() && mayRunInOuter(cluster)) {
           return runInOuter(work);
         }
         refuseNesting();
@@ -69,9 +69,17 @@ public final class Bodies {
     });
   }
 
+  private static boolean mayRunInOuter(Cluster cluster) {
+    return cluster.boundary.mayBeInTransactionOfTest() || !cluster.shared.safeguards.apply(
+        "AssentClient.run or join is called inside a transaction, which only the test mode allows");
+  }
+
   /** The test mode: the work becomes part of a test's own transaction. */
   private static <T, E extends Exception> Done<T> runInOuter(Work<T, E> work) throws E {
     Unit outer = Unit.current();
+    if (outer instanceof TestModeUnit test) {
+      test.standInForAnother();
+    }
     try {
       return new Done<>(work.call(outer.transaction()), new Result(outer.state.gtrid,
           Outcome.COMMITTED, true, List.of(), Replies.NO_ABORT, false));

@@ -13,4 +13,9 @@ public interface Boundary {
   };
 
   Begun begin(Unit unit);
+
+  /** False if the thread's transaction is known to be the application's, and not a test's own. */
+  default boolean mayBeInTransactionOfTest() {
+    return true;
+  }
 }

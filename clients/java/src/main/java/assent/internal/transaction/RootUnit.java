@@ -6,6 +6,7 @@ import assent.Abort;
 import assent.AbortCause;
 import assent.AbortedException;
 import assent.CommitProtocol;
+import assent.InvalidRequestException;
 import assent.Outcome;
 import assent.Result;
 import assent.internal.branch.ConnectionSource;
@@ -35,6 +36,7 @@ public class RootUnit extends Unit {
   private final List<ConnectionSource> sources;
   private volatile Ending calls; // Set by Begin.
   private volatile boolean jta;
+  private volatile boolean promotable = true;
   private UsageHistory.Start start; // Its first statement, if that has caused a plain Begin.
   private OwnBranch promoter; // Its first statement promotes the unit.
   private OnePhaseCommit onePhase;
@@ -54,6 +56,11 @@ public class RootUnit extends Unit {
   public void beginForJta() {
     jta = true;
     begin();
+  }
+
+  /** If false, it begins without XA on MariaDB and MySQL. It has no effect once it has begun. */
+  public void setPromotable(boolean value) {
+    promotable = value;
   }
 
   @Override
@@ -77,9 +84,21 @@ public class RootUnit extends Unit {
         && !options.serializable() && options.protocol() != CommitProtocol.THREE_PHASE;
   }
 
-  /** Whether the next connection to be used runs its database's own transaction. */
-  boolean keepsNextConnectionLocal() {
-    return isLocalFirst() && calls == null && own.used().isEmpty();
+  /** Whether it has neither a gtrid nor a connection in use. */
+  final boolean isUnused() {
+    return state.gtrid.isEmpty() && own.used().isEmpty();
+  }
+
+  /** A member that the database keeps read-only needs no branch. */
+  final void checkPromotable() {
+    for (OwnBranch branch : own.used()) {
+      if (branch.isPlain() && !branch.isKeptReadOnly()) {
+        throw new InvalidRequestException("the transaction has begun on " + branch.resource()
+            + " without XA, so it can't extend to another database or service: declare it as "
+            + "distributed, with @Transactional(label = \"distributed\") on its outermost method, "
+            + "a DistributedTransactionTemplate, or AssentClient.run");
+      }
+    }
   }
 
   @Override
@@ -92,8 +111,8 @@ public class RootUnit extends Unit {
 
   @Override
   void beginAtFirstUse(OwnBranch branch, String sql) {
-    if (keepsNextConnectionLocal()) {
-      branch.beginUnpromoted();
+    if (isLocalFirst() && isUnused()) {
+      branch.beginUnpromoted(promotable);
       return;
     }
     if (isLocalFirst()) {
@@ -114,6 +133,7 @@ public class RootUnit extends Unit {
     own.lock.lock();
     try {
       if (calls == null) {
+        checkPromotable();
         sendBegin();
       }
     } finally {

@@ -9,18 +9,37 @@ import java.util.UUID;
 
 /** A transaction or join of the test mode. Its connections commit one after another. */
 public final class TestModeUnit extends RootUnit {
+  private volatile boolean standsIn;
+
   public TestModeUnit(Cluster cluster, Settings options) {
     super(cluster, options, List.of());
   }
 
+  /** Work that has a transaction of its own in production is about to run in this one. */
+  void standInForAnother() {
+    standsIn = true;
+  }
+
   @Override
-  boolean keepsNextConnectionLocal() {
-    return true;
+  void beginAtFirstUse(OwnBranch branch, String sql) {
+    if (isLocalFirst() && isUnused()) {
+      super.beginAtFirstUse(branch, sql);
+    } else {
+      checkAsInProduction();
+      branch.beginUnpromoted(true);
+    }
+  }
+
+  private void checkAsInProduction() {
+    if (!standsIn) {
+      checkPromotable();
+    }
   }
 
   @Override
   void ensureBegun() {
     if (state.gtrid.isEmpty()) {
+      checkAsInProduction();
       state.gtrid = "test-" + UUID.randomUUID();
     }
   }

@@ -165,7 +165,7 @@ public abstract class Unit implements Admission.Activity {
     }
     if (branch.gid().isEmpty()) {
       if (isLocalFirst() && branch.lease().asksForReadOnly()) {
-        branch.beginUnpromoted(); // Its server may be a standby, which has no branches.
+        branch.beginUnpromoted(true); // Its server may be a standby, which has no branches.
         if (branch.isKeptReadOnly()) {
           return;
         }

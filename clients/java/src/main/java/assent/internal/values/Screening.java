@@ -22,6 +22,10 @@ public final class Screening {
   private static final Pattern ROUTINE =
       Pattern.compile("CREATE (OR REPLACE )?(FUNCTION|PROCEDURE)\\b");
   private static final Pattern ESCAPE = Pattern.compile("''|\\\\.", Pattern.DOTALL);
+  private static final Set<String> READS =
+      Set.of("SELECT", "WITH", "VALUES", "TABLE", "SHOW", "EXPLAIN", "DESCRIBE", "DESC", "(");
+  private static final Set<String> WRITES =
+      Set.of("INSERT", "UPDATE", "DELETE", "MERGE", "REPLACE", "INTO", "CREATE", "EXECUTE");
   private static final int NESTING_MAX = 8;
 
   /** FORBIDDEN is transaction control that has no equivalent in savepoints. */
@@ -42,6 +46,33 @@ public final class Screening {
     List<Command> found = new ArrayList<>();
     forEachStatement(sql, dialect, words -> found.add(classify(words, dialect.isMysql())));
     return found;
+  }
+
+  /**
+   * Whether all its statements are queries, however the server treats backslashes. Of the functions
+   * that write, it knows only Assent's.
+   */
+  public static boolean onlyReads(String sql, boolean mysql) {
+    List<Boolean> reads = new ArrayList<>();
+    for (Dialect dialect : Dialect.values()) {
+      if (dialect.isMysql() == mysql) {
+        forEachStatement(sql, dialect, words -> reads.add(isRead(words)));
+      }
+    }
+    return !reads.contains(false);
+  }
+
+  private static boolean isRead(List<String> words) {
+    for (int i = 1; i < words.size() && !words.get(0).equals("SHOW"); i++) {
+      String word = words.get(i);
+      boolean call = i + 1 < words.size() && words.get(i + 1).equals("(");
+      boolean lock = word.equals("UPDATE") && Set.of("FOR", "KEY").contains(words.get(i - 1));
+      boolean function = call && (word.equals("INSERT") || word.equals("REPLACE"));
+      if (WRITES.contains(word) && !lock && !function || call && word.startsWith("ASSENT_")) {
+        return false;
+      }
+    }
+    return READS.contains(words.get(0));
   }
 
   /** MariaDB and MySQL: whether the findings depend on NO_BACKSLASH_ESCAPES. */

@@ -1,6 +1,7 @@
 package assent.internal.values;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import assent.Vectors;
@@ -57,6 +58,23 @@ final class ScreeningTest {
         String sql = "SELECT '" + escaped.replace("'", "''") + "'; COMMIT";
         assertEquals("OTHER COMMIT", kinds(sql, dialect), sql);
         Screening.whyNotSerializable("DO " + text + " NOTHING", dialect); // Malformed, not fatal.
+      }
+    }
+  }
+
+  @Test
+  void whatIsNotKnownToBeAQueryIsAWrite() {
+    for (boolean mysql : List.of(false, true)) {
+      for (String read : List.of("/* DELETE */ select 'UPDATE'", "(SELECT 1) UNION (SELECT 2);",
+          "WITH a AS (SELECT replace(b, 'x', 'y') FROM t) SELECT * FROM a FOR NO KEY UPDATE",
+          "SHOW CREATE TABLE t")) {
+        assertTrue(Screening.onlyReads(read, mysql), read);
+      }
+      for (String write : List.of("SELECT 1; DELETE FROM t", "CALL p()", "{call p()}", "DROP t",
+          "WITH a AS (UPDATE t SET b = 1 RETURNING b) SELECT 1", "SELECT 1 INTO t",
+          "EXPLAIN ANALYZE INSERT INTO t VALUES (1)", "SELECT assent_publish('a', 'b')",
+          "SELECT '\\'; DELETE FROM t -- '", "SELECT '\\''; DELETE FROM t -- '")) {
+        assertFalse(Screening.onlyReads(write, mysql), write);
       }
     }
   }
