@@ -15,20 +15,29 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean
 import org.springframework.boot.autoconfigure.condition.ConditionalOnWebApplication;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.boot.health.contributor.HealthIndicator;
-import org.springframework.boot.jdbc.autoconfigure.DataSourceAutoConfiguration;
-import org.springframework.boot.jdbc.autoconfigure.JndiDataSourceAutoConfiguration;
 import org.springframework.boot.restclient.RestClientCustomizer;
 import org.springframework.boot.transaction.autoconfigure.TransactionManagerCustomizers;
 import org.springframework.boot.web.servlet.FilterRegistrationBean;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Import;
 import org.springframework.context.annotation.Primary;
+import org.springframework.core.env.ConfigurableEnvironment;
 import org.springframework.http.client.ClientHttpRequestInterceptor;
 import org.springframework.orm.jpa.LocalContainerEntityManagerFactoryBean;
 
-/** Replaces Boot's transaction manager by Assent's, and connects it to HTTP and the actuator. */
-@AutoConfiguration(after = {DataSourceAutoConfiguration.class,
-    JndiDataSourceAutoConfiguration.class}, beforeName = {
+/**
+ * Replaces Boot's transaction manager by Assent's, and connects it to HTTP and the actuator. The
+ * order names the classes of both Boot 3 and Boot 4.
+ */
+@AutoConfiguration(afterName = {
+    "org.springframework.boot.autoconfigure.jdbc.DataSourceAutoConfiguration",
+    "org.springframework.boot.autoconfigure.jdbc.JndiDataSourceAutoConfiguration",
+    "org.springframework.boot.jdbc.autoconfigure.DataSourceAutoConfiguration",
+    "org.springframework.boot.jdbc.autoconfigure.JndiDataSourceAutoConfiguration"}, beforeName = {
+    "org.springframework.boot.autoconfigure.orm.jpa.HibernateJpaAutoConfiguration",
+    "org.springframework.boot.autoconfigure.jdbc.DataSourceTransactionManagerAutoConfiguration",
+    "org.springframework.boot.autoconfigure.transaction.TransactionAutoConfiguration",
     "org.springframework.boot.hibernate.autoconfigure.HibernateJpaAutoConfiguration",
     "org.springframework.boot.jdbc.autoconfigure.DataSourceTransactionManagerAutoConfiguration",
     "org.springframework.boot.transaction.autoconfigure.TransactionAutoConfiguration"})
@@ -36,8 +45,19 @@ import org.springframework.orm.jpa.LocalContainerEntityManagerFactoryBean;
 public final class AssentAutoConfiguration {
   @Bean
   @ConditionalOnMissingBean
-  AssentClient assentClient(AssentProperties properties) {
-    return new AssentClient(properties.clientOptions());
+  AssentClient assentClient(AssentProperties properties, ConfigurableEnvironment environment) {
+    return new AssentClient(
+        properties.clientOptions().safeguards(AssentProperties.safeguards(environment)));
+  }
+
+  @Bean
+  ClusterHealth assentClusterHealth(AssentClient client, ObjectProvider<Databases> databases,
+      AssentProperties properties) {
+    return new ClusterHealth(client,
+        databases.stream().flatMap(one -> one.all().stream()).map(Database::resource).distinct()
+            .toList(),
+        properties.promotionTimeout() != null ? properties.promotionTimeout()
+            : new ClientOptions().promotionTimeout());
   }
 
   @Bean
@@ -51,19 +71,29 @@ public final class AssentAutoConfiguration {
   static class Transactions {
     @Bean
     Databases assentDatabases(AssentClient client, AssentProperties properties,
-        ConfigurableListableBeanFactory beans) {
+        ConfigurableEnvironment environment, ConfigurableListableBeanFactory beans,
+        BypassGuardInstaller guards) {
+      boolean safeguards = AssentProperties.safeguards(environment);
       if (client.cluster().isInTestMode() != properties.testMode()
-          || !client.cluster().isLocalFirst()) {
+          || !client.cluster().isLocalFirst()
+          || safeguards && !client.cluster().safeguards().areOn()) {
         throw new UnsafeSetupException("The application's AssentClient bean does not match the "
-            + "starter's settings.", "Remove it, or create it with localFirst(true) and testMode("
-            + properties.testMode() + ").");
+            + "starter's settings.", "Remove it, or create it with localFirst(true), safeguards("
+            + safeguards + ") and testMode(" + properties.testMode() + ").");
       }
       if (beans.getBeanNamesForType(AssentClient.class).length == 0) {
         throw new UnsafeSetupException("The AssentClient bean belongs to a parent context, so its "
             + "transactions would not include this context's data sources.",
             "Define it in the same context as those.");
       }
-      return new Databases(client, properties, beans);
+      guards.guard().activate(client.cluster());
+      return new Databases(client, properties, beans, guards::hasGuarded);
+    }
+
+    @Bean
+    static BypassGuardInstaller assentBypassGuardInstaller(
+        ObjectProvider<AssentProperties> properties) {
+      return new BypassGuardInstaller(properties);
     }
 
     /** The parameters make Spring close it before the client and the pools. */
@@ -76,12 +106,17 @@ public final class AssentAutoConfiguration {
     @Primary
     @ConditionalOnMissingBean(name = "transactionManager")
     AssentPlatformTransactionManager transactionManager(AssentClient client, Databases databases,
-        DeferredHooks hooks, ListableBeanFactory beans,
-        ObjectProvider<TransactionManagerCustomizers> customizers) {
+        DeferredHooks hooks, ListableBeanFactory beans) {
       AssentPlatformTransactionManager manager = new AssentPlatformTransactionManager(client,
           databases.all(),
-          SetupChecks.HAS_JPA ? JpaPersistenceUnit.findAll(beans, databases) : List.of(), hooks);
-      customizers.ifAvailable(all -> all.customize(manager));
+          Libraries.HAS_JPA ? JpaPersistenceUnit.findAll(beans, databases) : List.of(), hooks);
+      if (Libraries.isPresent(Boot3.CUSTOMIZERS)) {
+        Boot3.customize(manager, beans);
+      } else { // A lambda would put this type into a signature, and Boot 3 could not load that.
+        for (var customizers : beans.getBeanProvider(TransactionManagerCustomizers.class)) {
+          customizers.customize(manager);
+        }
+      }
       return manager;
     }
 
@@ -133,13 +168,8 @@ public final class AssentAutoConfiguration {
   @ConditionalOnClass(RestClientCustomizer.class)
   static class RestClients {
     @Bean
-    RestClientCustomizer assentRestClientCustomizer(AssentRequestInterceptor interceptor,
-        AssentProperties properties) {
-      return builder -> { // Any interceptor makes Spring buffer the bodies of requests.
-        if (!properties.propagateTo().isEmpty()) {
-          builder.requestInterceptor(interceptor);
-        }
-      };
+    RestClientCustomizer assentRestClientCustomizer(AssentRequestInterceptor interceptor) {
+      return interceptor::addTo;
     }
   }
 
@@ -149,12 +179,8 @@ public final class AssentAutoConfiguration {
   static class RestTemplates {
     @Bean
     org.springframework.boot.restclient.RestTemplateCustomizer assentRestTemplateCustomizer(
-        AssentRequestInterceptor interceptor, AssentProperties properties) {
-      return template -> {
-        if (!properties.propagateTo().isEmpty()) {
-          template.getInterceptors().add(interceptor);
-        }
-      };
+        AssentRequestInterceptor interceptor) {
+      return interceptor::addTo;
     }
   }
 
@@ -163,13 +189,13 @@ public final class AssentAutoConfiguration {
   static class Actuator {
     @Bean
     @ConditionalOnMissingBean(name = "assentHealthIndicator")
-    AssentHealthIndicator assentHealthIndicator(AssentClient client,
-        ObjectProvider<Databases> databases, AssentProperties properties) {
-      return new AssentHealthIndicator(client,
-          databases.stream().flatMap(one -> one.all().stream()).map(Database::resource).distinct()
-              .toList(),
-          properties.promotionTimeout() != null ? properties.promotionTimeout()
-              : new ClientOptions().promotionTimeout());
+    AssentHealthIndicator assentHealthIndicator(ClusterHealth cluster) {
+      return new AssentHealthIndicator(cluster);
     }
   }
+
+  @Configuration(proxyBeanMethods = false)
+  @ConditionalOnClass(name = Boot3.CUSTOMIZERS)
+  @Import(Boot3.class)
+  static class OnBoot3 {}
 }

@@ -1,48 +1,25 @@
 package assent.spring;
 
-import assent.AccessDeniedException;
-import assent.AssentClient;
-import assent.AssentException;
-import assent.internal.transaction.Queries;
-import java.time.Duration;
-import java.util.List;
-import java.util.Map;
 import org.springframework.boot.health.contributor.Health;
 import org.springframework.boot.health.contributor.HealthIndicator;
 import org.springframework.boot.health.contributor.Status;
 
-/** Reports whether transactions can span databases. */
+/** Reports whether transactions can span databases. It needs Spring Boot 4. */
 public final class AssentHealthIndicator implements HealthIndicator {
   /** Not DOWN, which would take an application out of service that can still do its local work. */
   public static final Status DEGRADED =
-      new Status("DEGRADED", "Only transactions on one database can commit");
+      new Status(ClusterHealth.DEGRADED, ClusterHealth.DEGRADED_MEANING);
 
-  private final AssentClient client;
-  private final List<String> resources;
-  private final Duration timeout;
+  private final ClusterHealth cluster;
 
-  AssentHealthIndicator(AssentClient client, List<String> resources, Duration timeout) {
-    this.client = client;
-    this.resources = resources;
-    this.timeout = timeout;
+  AssentHealthIndicator(ClusterHealth cluster) {
+    this.cluster = cluster;
   }
 
   @Override
   public Health health() {
-    if (client.cluster().isInTestMode()) {
-      return Health.up().withDetail("testMode", true).build();
-    }
-    Map<String, Integer> agents;
-    try {
-      agents = Queries.agentCounts(client.cluster(), timeout);
-    } catch (AccessDeniedException e) {
-      return Health.unknown().withDetail("error", e.getMessage()).build();
-    } catch (AssentException e) {
-      return Health.status(DEGRADED).withDetail("error", e.getMessage()).build();
-    }
-    List<String> unserved =
-        resources.stream().filter(resource -> agents.getOrDefault(resource, 0) == 0).toList();
-    return unserved.isEmpty() ? Health.up().withDetail("resources", resources).build()
-        : Health.status(DEGRADED).withDetail("resourcesWithoutAgent", unserved).build();
+    ClusterHealth.Report report = cluster.check();
+    return Health.status(new Status(report.code(), report.description()))
+        .withDetail(report.key(), report.value()).build();
   }
 }

@@ -124,12 +124,16 @@ public final class AssentPlatformTransactionManager extends AbstractPlatformTran
       throw new IllegalTransactionStateException("this thread is already in " + target.outer
           + " of another transaction manager: use only the one of the starter");
     }
+    if (target.insideAnother) {
+      checkInsideAnother(definition);
+    }
     DefaultTransactionDefinition resolved = new DefaultTransactionDefinition(definition);
     resolved.setTimeout(determineTimeout(definition));
     SpringTransaction transaction = null;
     try {
       transaction = new SpringTransaction(
-          definition instanceof GivenUnit given ? begin(given.unit) : begin(resolved), resolved);
+          definition instanceof GivenUnit given ? begin(given.unit) : begin(resolved), resolved,
+          client.cluster().safeguards());
       if (transaction.unit() instanceof JoinUnit) {
         refuseSecondLevelCache();
         target.hooks = deferredHooks.forThisThread();
@@ -146,6 +150,29 @@ public final class AssentPlatformTransactionManager extends AbstractPlatformTran
     TransactionSynchronizationManager.bindResource(this, transaction);
   }
 
+  /** Only REQUIRES_NEW says that the application expects a commit of its own. */
+  private void checkInsideAnother(TransactionDefinition definition) {
+    boolean independent = !(definition instanceof GivenUnit)
+        && definition.getPropagationBehavior() == TransactionDefinition.PROPAGATION_REQUIRES_NEW;
+    if (!independent && client.cluster().safeguards().apply("A transaction has begun inside one "
+        + "of another transaction manager, and so commits apart from it")) {
+      throw new IllegalTransactionStateException("this thread is in a transaction of another "
+          + "transaction manager, whose rollback would not undo this one: use the starter's "
+          + "manager for both, or begin this one with the propagation REQUIRES_NEW");
+    }
+  }
+
+  /** Spring also calls it for a method that only participates, whose label then counts. */
+  @Override
+  protected void prepareSynchronization(DefaultTransactionStatus status,
+      TransactionDefinition definition) {
+    super.prepareSynchronization(status, definition);
+    if (status.hasTransaction() && DistributedTransactionTemplate.isDeclared(definition)
+        && of(status).transaction.unit() instanceof RootUnit root) {
+      root.setPromotable(true);
+    }
+  }
+
   private static Unit begin(Unit unit) {
     unit.begin();
     return unit;
@@ -155,6 +182,7 @@ public final class AssentPlatformTransactionManager extends AbstractPlatformTran
     // Spring's timeout of zero has expired at once, and its connection holders enforce that.
     RootUnit unit = client.newUnit(definition.getTimeout() <= 0 ? TransactionOptions.DEFAULT
         : TransactionOptions.DEFAULT.timeout(Duration.ofSeconds(definition.getTimeout())));
+    unit.setPromotable(!client.cluster().safeguards().areOn());
     unit.beginForJta();
     return unit;
   }
@@ -246,12 +274,17 @@ public final class AssentPlatformTransactionManager extends AbstractPlatformTran
 
   /** What Spring keeps for each transactional method, including those that only participate. */
   private final class TransactionObject implements SmartTransactionObject, SavepointManager {
+    private final boolean insideAnother; // A transaction of another manager.
     private SpringTransaction transaction;
     private Unit outer;
     private DeferredHooks.Hooks hooks; // Only in a join.
 
     TransactionObject(SpringTransaction transaction) {
       this.transaction = transaction;
+      // Spring clears these before doBegin.
+      insideAnother = transaction == null
+          && TransactionSynchronizationManager.isActualTransactionActive()
+          && TransactionSynchronizationManager.isSynchronizationActive();
     }
 
     @Override

@@ -8,7 +8,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.springframework.boot.context.properties.ConfigurationProperties;
+import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.context.properties.bind.DefaultValue;
+import org.springframework.boot.context.properties.bind.PropertySourcesPlaceholdersResolver;
+import org.springframework.boot.context.properties.source.ConfigurationPropertySources;
+import org.springframework.core.env.ConfigurableEnvironment;
+import org.springframework.core.env.PropertySource;
+import org.springframework.core.env.SystemEnvironmentPropertySource;
 import org.springframework.util.StringUtils;
 
 /**
@@ -28,6 +34,18 @@ public record AssentProperties(String resource, @DefaultValue Map<String, String
 
   /** PEM files for the coordinators and the agents. The server name is the coordinators'. */
   public record TlsFiles(String caFile, String certFile, String keyFile, String serverName) {}
+
+  /**
+   * The property {@code assent.safeguards}. It is no component, because Boot would then let
+   * ASSENT_SAFEGUARDS turn it off. The client reads that variable.
+   */
+  static boolean safeguards(ConfigurableEnvironment environment) {
+    List<PropertySource<?>> sources = environment.getPropertySources().stream()
+        .filter(source -> !(source instanceof SystemEnvironmentPropertySource)).toList();
+    return new Binder(ConfigurationPropertySources.from(sources),
+        new PropertySourcesPlaceholdersResolver(environment))
+        .bind("assent.safeguards", Boolean.class).orElse(false);
+  }
 
   ClientOptions clientOptions() {
     ClientOptions options = new ClientOptions().localFirst(true).testMode(testMode);

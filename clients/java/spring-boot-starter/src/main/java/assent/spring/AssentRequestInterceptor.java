@@ -10,6 +10,7 @@ import org.springframework.http.HttpRequest;
 import org.springframework.http.client.ClientHttpRequestExecution;
 import org.springframework.http.client.ClientHttpRequestInterceptor;
 import org.springframework.http.client.ClientHttpResponse;
+import org.springframework.web.client.RestClient;
 
 /**
  * Passes the thread's transaction to the services in assent.propagate-to. Other hosts do not
@@ -27,6 +28,19 @@ public final class AssentRequestInterceptor implements ClientHttpRequestIntercep
         throw new UnsafeSetupException("assent.propagate-to contains '" + service + "', which no "
             + "request would match.", "Use HOST or HOST:PORT.");
       }
+    }
+  }
+
+  /** To a RestClient.Builder or a RestTemplate. Any interceptor makes Spring buffer requests. */
+  @SuppressWarnings("removal")
+  void addTo(Object http) {
+    if (services.isEmpty()) {
+      return;
+    }
+    if (http instanceof RestClient.Builder builder) {
+      builder.requestInterceptor(this);
+    } else {
+      ((org.springframework.web.client.RestTemplate) http).getInterceptors().add(this);
     }
   }
 

@@ -1,13 +1,16 @@
 package assent.spring;
 
 import assent.AssentClient;
+import assent.internal.transaction.Boundary;
+import assent.internal.transaction.Unit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.test.context.transaction.TestTransaction;
 
 /** Sends AssentClient.run and join through the transaction manager, even before that exists. */
-final class BoundaryInstaller implements BeanPostProcessor {
+final class BoundaryInstaller implements BeanPostProcessor, Boundary {
   private final ObjectProvider<AssentPlatformTransactionManager> provider;
   private final ConfigurableListableBeanFactory beans;
   private final AtomicBoolean called = new AtomicBoolean();
@@ -32,8 +35,18 @@ final class BoundaryInstaller implements BeanPostProcessor {
 
   private void install(Object bean) {
     if (bean instanceof AssentClient client) {
-      client.cluster().setBoundary(unit -> manager().beginGiven(unit));
+      client.cluster().setBoundary(this);
     }
+  }
+
+  @Override
+  public Begun begin(Unit unit) {
+    return manager().beginGiven(unit);
+  }
+
+  @Override
+  public boolean mayBeInTransactionOfTest() {
+    return Libraries.HAS_TEST && TestTransaction.isActive();
   }
 
   private AssentPlatformTransactionManager manager() {

@@ -11,12 +11,13 @@ import org.springframework.core.InfrastructureProxy;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
 
 /**
- * A DataSource bean that is an Assent resource. The bean itself stays unchanged. This view of it is
- * given to Hibernate, and Spring treats the two as one key for its thread-bound connections.
+ * A DataSource bean that is an Assent resource. This view of it is given to Hibernate, and Spring
+ * treats the two as one key for its thread-bound connections.
  */
 final class Database extends DelegatingDataSource implements InfrastructureProxy {
   private final Cluster cluster;
   private final ConnectionSource source;
+  private final boolean lazy;
   private volatile Boolean autoCommit; // Of the pool's connections, once one has been borrowed.
 
   Database(Cluster cluster, String resource, DataSource pool) {
@@ -24,6 +25,12 @@ final class Database extends DelegatingDataSource implements InfrastructureProxy
     this.cluster = cluster;
     this.source = new ConnectionSource(Checks.text("resource", resource, 1, 64), pool,
         cluster.isInTestMode());
+    this.lazy = DataSources.isLazy(pool);
+  }
+
+  /** Whether it may choose a replica, by the state of the transaction at its first statement. */
+  boolean isLazy() {
+    return lazy;
   }
 
   String resource() {
@@ -41,8 +48,9 @@ final class Database extends DelegatingDataSource implements InfrastructureProxy
     return new MemberConnection(this).proxy();
   }
 
-  ConnectionHandle borrow() throws SQLException {
-    ConnectionHandle handle = ConnectionHandle.borrow(cluster, source);
+  ConnectionHandle borrow(boolean readOnly) throws SQLException {
+    ConnectionHandle handle =
+        BypassGuard.exempt(() -> ConnectionHandle.borrow(cluster, source, lazy && readOnly));
     if (autoCommit == null) {
       try {
         autoCommit = handle.connection().getAutoCommit();
@@ -56,7 +64,7 @@ final class Database extends DelegatingDataSource implements InfrastructureProxy
 
   boolean defaultAutoCommit() throws SQLException {
     if (autoCommit == null) {
-      borrow().connection().close();
+      borrow(false).connection().close();
     }
     return autoCommit;
   }

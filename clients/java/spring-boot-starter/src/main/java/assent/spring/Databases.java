@@ -1,26 +1,31 @@
 package assent.spring;
 
 import assent.AssentClient;
-import assent.AssentDataSource;
+import assent.internal.transport.Background;
+import assent.internal.values.Safeguards;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Predicate;
 import javax.sql.DataSource;
 import org.springframework.beans.factory.NoSuchBeanDefinitionException;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
-import org.springframework.jdbc.datasource.DelegatingDataSource;
 import org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy;
 import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
 
-/** Assigns resources to DataSource beans. Every such bean must have one, or be excluded. */
+/**
+ * Assigns resources to DataSource beans. Every such bean must have one, be a target of a bean that
+ * has one, or be excluded.
+ */
 final class Databases {
   private final List<Database> all = new ArrayList<>();
   private final List<DataSource> excluded = new ArrayList<>();
 
   Databases(AssentClient client, AssentProperties properties,
-      ConfigurableListableBeanFactory beans) {
+      ConfigurableListableBeanFactory beans, Predicate<String> isGuarded) {
+    Safeguards safeguards = client.cluster().safeguards();
     Map<String, DataSource> sources = beans.getBeansOfType(DataSource.class);
     for (String bean : properties.excludedDataSources()) {
       excluded.add(named(bean, sources, "assent.excluded-data-sources"));
@@ -33,15 +38,13 @@ final class Databases {
       DataSource pool = named(bean, sources, "assent.resources");
       checkPool(bean, pool);
       all.add(new Database(client.cluster(), resource, pool));
-    });
-    sources.forEach((bean, source) -> {
-      if (!accountsFor(source)) {
-        throw new UnsafeSetupException("The DataSource bean '" + bean + "' has no Assent "
-            + "resource, so its statements would not be part of any transaction.",
-            "Set assent.resources." + bean + " to the database's name in its agent's "
-            + "configuration, or list the bean in assent.excluded-data-sources.");
+      if (safeguards.areOn() && !isGuarded.test(bean)) {
+        Background.LOG.log(System.Logger.Level.WARNING, "The DataSource bean '" + bean + "' allows "
+            + "no proxy, so Assent can't refuse writes that bypass a transaction through its "
+            + "getConnection(). Wrap the pool in a DelegatingDataSource");
       }
     });
+    sources.forEach((bean, source) -> checkOther(bean, source, safeguards));
     if (all.isEmpty()) {
       throw new UnsafeSetupException("No DataSource bean has an Assent resource.",
           "Set assent.resource, or remove the starter.");
@@ -72,17 +75,41 @@ final class Databases {
       throw new UnsafeSetupException(subject + "is named twice in the properties of Assent.",
           "Give it one resource, or exclude it.");
     }
-    for (DataSource inner = pool; inner != null;
-        inner = inner instanceof DelegatingDataSource outer ? outer.getTargetDataSource() : null) {
-      if (inner instanceof AssentDataSource || inner instanceof TransactionAwareDataSourceProxy) {
+    for (DataSource inner : DataSources.withTargets(pool).toList()) {
+      if (DataSources.takesPart(inner)) {
         throw new UnsafeSetupException(subject + "is wrapped in "
             + inner.getClass().getSimpleName() + ".", "Give the resource to the pool itself.");
       }
-      if (inner instanceof AbstractRoutingDataSource) {
+      if (inner instanceof AbstractRoutingDataSource && !DataSources.isLazy(pool)) {
         throw new UnsafeSetupException(subject + "routes to several databases, but a resource is "
-            + "one database.", "Define a DataSource bean with a resource for each target, and let "
-            + "the application choose among those.");
+            + "one database.", "If they are a primary and its read replicas, wrap the router in a "
+            + "LazyConnectionDataSourceProxy. Otherwise define a DataSource bean with a resource "
+            + "for each target, and let the application choose among those.");
       }
+    }
+  }
+
+  /** Refuses a bean whose statements would unexpectedly be outside transactions. */
+  private void checkOther(String bean, DataSource source, Safeguards safeguards) {
+    if (find(source).isPresent()
+        || all.stream().anyMatch(one -> DataSources.leadsTo(one.getWrappedObject(), source))) {
+      return;
+    }
+    String subject = "The DataSource bean '" + bean + "' ";
+    Optional<Database> behind = all.stream()
+        .filter(one -> DataSources.leadsTo(source, one.getWrappedObject())).findAny();
+    if (behind.isPresent() && (!isExcluded(source) || safeguards.apply("An excluded DataSource "
+        + "bean borrows from a resource's pool, and transactions do not roll back its writes"))) {
+      throw new UnsafeSetupException(subject + "borrows from the pool of the resource "
+          + behind.get().resource() + ", but transactions would not roll back its writes.",
+          "Give the resource to '" + bean + "' instead of its targets, and exclude only the pools "
+          + "of read replicas. For work outside transactions, give it a pool of its own.");
+    }
+    if (!isExcluded(source)) {
+      throw new UnsafeSetupException(subject + "has no Assent resource, so its statements would "
+          + "not be part of any transaction.", "Set assent.resources." + bean + " to the "
+          + "database's name in its agent's configuration. If it is a read replica, or is meant "
+          + "to stay outside transactions, list it in assent.excluded-data-sources.");
     }
   }
 

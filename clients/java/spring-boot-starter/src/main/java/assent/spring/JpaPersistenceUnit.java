@@ -2,22 +2,24 @@ package assent.spring;
 
 import jakarta.persistence.EntityManager;
 import jakarta.persistence.EntityManagerFactory;
-import jakarta.persistence.PersistenceUnitTransactionType;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import org.hibernate.engine.spi.SessionFactoryImplementor;
+import org.hibernate.resource.transaction.spi.TransactionCoordinatorBuilder;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.jdbc.datasource.ConnectionHandle;
 import org.springframework.jdbc.datasource.DataSourceUtils;
 import org.springframework.orm.jpa.EntityManagerFactoryInfo;
+import org.springframework.orm.jpa.EntityManagerHolder;
 import org.springframework.orm.jpa.JpaTransactionManager;
 import org.springframework.orm.jpa.vendor.HibernateJpaDialect;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.support.DefaultTransactionDefinition;
 import org.springframework.transaction.support.DefaultTransactionStatus;
 import org.springframework.transaction.support.SmartTransactionObject;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
  * Runs the steps of Spring's own JpaTransactionManager for one entity manager factory, so that
@@ -40,7 +42,7 @@ final class JpaPersistenceUnit extends JpaTransactionManager implements Persiste
       if (info != null && databases.isExcluded(info.getDataSource())) {
         return;
       }
-      if (factory.getTransactionType() == PersistenceUnitTransactionType.JTA) {
+      if (usesJta(factory)) {
         throw refusal(name, "is configured for JTA",
             "Remove jta(true), setJtaDataSource and Hibernate's JTA settings.");
       }
@@ -52,11 +54,20 @@ final class JpaPersistenceUnit extends JpaTransactionManager implements Persiste
       }
       if (units.stream().anyMatch(other -> other.database() == database)) {
         throw refusal(name, "shares the resource " + database.resource() + " with another factory",
-            "Merge the two persistence units, or give each a DataSource bean of its own.");
+            "Merge the two persistence units. If no transaction uses both, each may instead have "
+            + "a DataSource bean of its own.");
       }
       units.add(new JpaPersistenceUnit(factory, database));
     });
     return units;
+  }
+
+  /** The JPA of Boot 3 has no getTransactionType. Other providers are refused in any case. */
+  private static boolean usesJta(EntityManagerFactory factory) {
+    return factory instanceof EntityManagerFactoryInfo info
+        && info.getJpaDialect() instanceof HibernateJpaDialect
+        && factory.unwrap(SessionFactoryImplementor.class).getServiceRegistry()
+            .getService(TransactionCoordinatorBuilder.class).isJta();
   }
 
   private static UnsafeSetupException refusal(String bean, String problem, String remedy) {
@@ -150,6 +161,14 @@ final class JpaPersistenceUnit extends JpaTransactionManager implements Persiste
     @Override
     public void rollBack() {
       doRollback(status);
+    }
+
+    @Override
+    public void clear() {
+      if (TransactionSynchronizationManager.getResource(getResourceFactory())
+          instanceof EntityManagerHolder holder) {
+        holder.getEntityManager().clear();
+      }
     }
 
     @Override

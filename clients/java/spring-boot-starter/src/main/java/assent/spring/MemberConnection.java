@@ -25,7 +25,7 @@ final class MemberConnection implements InvocationHandler {
   private final Database database;
   private final Connection proxy = (Connection) Proxy.newProxyInstance(
       MemberConnection.class.getClassLoader(), new Class<?>[] {Connection.class}, this);
-  private final Map<Object, Savepoint> savepoints = new HashMap<>();
+  private final Map<String, Savepoint> savepoints = new HashMap<>();
   private ConnectionHandle handle; // Null until it is borrowed.
   private boolean closed;
   private boolean usedOutside; // Of a transaction, since the last one.
@@ -52,6 +52,10 @@ final class MemberConnection implements InvocationHandler {
 
   Connection proxy() {
     return proxy;
+  }
+
+  Database database() {
+    return database;
   }
 
   void attach(SpringTransaction owner) {
@@ -176,7 +180,8 @@ final class MemberConnection implements InvocationHandler {
       throw new SQLException(database.resource() + ": the connection is closed", "08003");
     }
     if (handle == null) {
-      handle = database.borrow();
+      handle = database.borrow(transaction == null ? Boolean.TRUE.equals(readOnly)
+          : transaction.definition().isReadOnly());
       usedOutside = false;
     }
     if (transaction == null) {
@@ -214,27 +219,31 @@ final class MemberConnection implements InvocationHandler {
 
   /** A connection that is first used in a nested transaction gets the savepoints it has missed. */
   private void beforeStatement() throws SQLException {
-    if (transaction != null && !hasStatements) {
-      for (Object key : transaction.savepoints()) {
-        savepoints.put(key, target().setSavepoint());
+    if (transaction == null) {
+      return;
+    }
+    transaction.noteStatement();
+    if (!hasStatements) {
+      for (String key : transaction.savepoints()) {
+        savepoints.put(key, target().setSavepoint(key));
       }
       hasStatements = true;
     }
   }
 
-  void setSavepoint(Object key) throws SQLException {
+  void setSavepoint(String key) throws SQLException {
     if (hasStatements) {
-      savepoints.put(key, target().setSavepoint());
+      savepoints.put(key, target().setSavepoint(key));
     }
   }
 
-  void rollBackTo(Object key) throws SQLException {
+  void rollBackTo(String key) throws SQLException {
     if (savepoints.containsKey(key)) {
       target().rollback(savepoints.get(key));
     }
   }
 
-  void release(Object key) throws SQLException {
+  void release(String key) throws SQLException {
     Savepoint savepoint = savepoints.remove(key);
     if (savepoint != null) {
       target().releaseSavepoint(savepoint);

@@ -14,6 +14,9 @@ interface PersistenceUnit {
 
     void rollBack();
 
+    /** Detaches its entities. */
+    void clear();
+
     void setRollbackOnly();
 
     void suspend();

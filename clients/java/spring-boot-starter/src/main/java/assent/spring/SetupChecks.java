@@ -8,15 +8,9 @@ import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.orm.jpa.JpaTransactionManager;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.jta.JtaTransactionManager;
-import org.springframework.util.ClassUtils;
 
 /** Refuses unsafe beans. It runs when all beans exist, before listeners and the server start. */
 final class SetupChecks implements SmartLifecycle {
-  static final boolean HAS_JPA = isPresent("org.springframework.orm.jpa.JpaTransactionManager")
-      && isPresent("jakarta.persistence.EntityManagerFactory");
-  private static final boolean HAS_JMS = isPresent("jakarta.jms.Session")
-      && isPresent("org.springframework.jms.listener.DefaultMessageListenerContainer");
-
   private final ListableBeanFactory beans;
   private final AssentProperties properties;
   private volatile boolean running;
@@ -24,10 +18,6 @@ final class SetupChecks implements SmartLifecycle {
   SetupChecks(ListableBeanFactory beans, AssentProperties properties) {
     this.beans = beans;
     this.properties = properties;
-  }
-
-  private static boolean isPresent(String type) {
-    return ClassUtils.isPresent(type, SetupChecks.class.getClassLoader());
   }
 
   @Override
@@ -51,12 +41,12 @@ final class SetupChecks implements SmartLifecycle {
     }
     beans.getBeansOfType(JdbcTemplate.class).forEach((name, template) -> {
       if (template.getDataSource() != null && !databases.accountsFor(template.getDataSource())) {
-        throw new UnsafeSetupException("The JdbcTemplate '" + name + "' uses a DataSource that is "
-            + "no bean, so its statements would not be part of any transaction.", "Define that as "
-            + "a bean, and list it in assent.resources or assent.excluded-data-sources.");
+        throw new UnsafeSetupException("The JdbcTemplate '" + name + "' uses a DataSource that has "
+            + "no resource, so its statements would not be part of any transaction.", "Give it a "
+            + "bean of assent.resources, or one of assent.excluded-data-sources.");
       }
     });
-    if (HAS_JMS && !properties.allowJmsMessageLoss()) {
+    if (Libraries.HAS_JMS && !properties.allowJmsMessageLoss()) {
       JmsListeners.check(beans);
     }
   }
@@ -66,7 +56,7 @@ final class SetupChecks implements SmartLifecycle {
     DataSource source = null;
     if (manager instanceof DataSourceTransactionManager jdbc) {
       source = jdbc.getDataSource();
-    } else if (HAS_JPA && manager instanceof JpaTransactionManager jpa) {
+    } else if (Libraries.HAS_JPA && manager instanceof JpaTransactionManager jpa) {
       source = jpa.getDataSource();
     }
     if (manager instanceof JtaTransactionManager

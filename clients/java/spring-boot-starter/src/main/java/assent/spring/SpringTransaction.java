@@ -5,12 +5,14 @@ import assent.AssentException;
 import assent.internal.transaction.JoinUnit;
 import assent.internal.transaction.Unit;
 import assent.internal.transaction.UnitState.Phase;
+import assent.internal.values.Safeguards;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.springframework.jdbc.datasource.ConnectionHolder;
 import org.springframework.jdbc.datasource.DataSourceUtils;
 import org.springframework.transaction.CannotCreateTransactionException;
@@ -24,10 +26,14 @@ import org.springframework.transaction.support.TransactionSynchronizationUtils;
 final class SpringTransaction {
   /** A nested transaction. Two are never equal. */
   private static final class Nested {
+    private final String name;
     private final int remoteWork;
+    private final int foreignStatements;
 
-    Nested(int remoteWork) {
+    Nested(String name, int remoteWork, int foreignStatements) {
+      this.name = name;
       this.remoteWork = remoteWork;
+      this.foreignStatements = foreignStatements;
     }
   }
 
@@ -37,14 +43,19 @@ final class SpringTransaction {
   private final Map<Database, ConnectionHolder> holders = new LinkedHashMap<>(); // Without JPA.
   private final List<MemberConnection> connections = new ArrayList<>();
   private final List<Nested> savepoints = new ArrayList<>();
+  private final Safeguards safeguards;
+  private final Thread thread = Thread.currentThread();
+  private final AtomicInteger foreignStatements = new AtomicInteger(); // Of other threads.
+  private int savepointCount;
   private Unit suspendedScope;
   private boolean ending;
   private Throwable error;
   private AbortedException deadlock;
   private RuntimeException notRolledBack; // The error of a commit that may have had its effect.
 
-  SpringTransaction(Unit unit, TransactionDefinition definition) {
+  SpringTransaction(Unit unit, TransactionDefinition definition, Safeguards safeguards) {
     this.unit = unit;
+    this.safeguards = safeguards;
     this.definition = definition;
   }
 
@@ -89,7 +100,7 @@ final class SpringTransaction {
 
   /** With one database, Spring's own managers report an outage before the method runs. */
   void connectIfAlone() throws SQLException {
-    if (connections.size() == 1) {
+    if (connections.size() == 1 && !connections.get(0).database().isLazy()) {
       connections.get(0).target();
     }
   }
@@ -138,7 +149,10 @@ final class SpringTransaction {
       if (!unit.state().hasEnded()) {
         noteError(e);
         rollBack();
-      } else if (unit.state().phase() != Phase.ABORTED && e instanceof RuntimeException failure) {
+      } else if (unit.state().phase() == Phase.ABORTED) {
+        // With open-in-view, Hibernate 6 would keep the changes for the next transaction.
+        contexts.forEach(PersistenceUnit.Context::clear);
+      } else if (e instanceof RuntimeException failure) {
         notRolledBack = failure;
       }
       throw e;
@@ -201,9 +215,15 @@ final class SpringTransaction {
     contexts.forEach(PersistenceUnit.Context::cleanUp);
   }
 
-  /** Those that are open, oldest first. */
-  List<?> savepoints() {
-    return savepoints;
+  /** The names of those that are open, oldest first. */
+  List<String> savepoints() {
+    return savepoints.stream().map(nested -> nested.name).toList();
+  }
+
+  void noteStatement() {
+    if (Thread.currentThread() != thread) {
+      foreignStatements.incrementAndGet();
+    }
   }
 
   Object createSavepoint() {
@@ -211,10 +231,11 @@ final class SpringTransaction {
       throw new CannotCreateTransactionException(
           "a transaction that is marked for rollback can't have a savepoint");
     }
-    Nested nested = new Nested(unit.state().remoteWork());
+    Nested nested = new Nested(ConnectionHolder.SAVEPOINT_NAME_PREFIX + ++savepointCount,
+        unit.state().remoteWork(), foreignStatements.get());
     try {
       for (MemberConnection connection : connections) {
-        connection.setSavepoint(nested);
+        connection.setSavepoint(nested.name);
       }
     } catch (SQLException e) {
       throw new CannotCreateTransactionException("could not create a savepoint", e);
@@ -228,31 +249,38 @@ final class SpringTransaction {
     if (index < 0) {
       throw new TransactionUsageException("the savepoint does not exist in this transaction");
     }
+    Nested nested = savepoints.get(index);
     savepoints.subList(index + 1, savepoints.size()).clear();
     try {
       for (MemberConnection connection : connections) {
-        connection.rollBackTo(savepoint);
+        connection.rollBackTo(nested.name);
       }
     } catch (SQLException e) {
       unit.state().fail(e); // Some databases may have kept the nested work.
       throw new TransactionSystemException("could not roll back to a savepoint", e);
     }
     holders.values().forEach(ConnectionHolder::resetRollbackOnly);
-    if (savepoints.get(index).remoteWork != unit.state().remoteWork()) {
+    if (nested.remoteWork != unit.state().remoteWork()) {
       unit.state().fail(new IllegalStateException(
           "a nested transaction was rolled back, but its work in another service or at an agent "
           + "can't be undone alone: do that work outside it"));
+    } else if (nested.foreignStatements != foreignStatements.get() && safeguards.apply(
+        "The rollback of a nested transaction has undone a statement of another thread")) {
+      unit.state().fail(new IllegalStateException("a nested transaction was rolled back, and with "
+          + "it a statement of another thread: keep the transaction's connection on its thread"));
     }
   }
 
   void release(Object savepoint) {
     int index = savepoints.indexOf(savepoint);
-    if (index >= 0) {
-      savepoints.subList(index, savepoints.size()).clear();
+    if (index < 0) {
+      return;
     }
+    Nested nested = savepoints.get(index);
+    savepoints.subList(index, savepoints.size()).clear();
     try {
       for (MemberConnection connection : connections) {
-        connection.release(savepoint);
+        connection.release(nested.name);
       }
     } catch (SQLException e) {
       throw new TransactionSystemException("could not release a savepoint", e);

@@ -1,0 +1,55 @@
+package assent.spring;
+
+import assent.internal.transaction.Cluster;
+import assent.internal.transaction.Operation;
+import assent.internal.transaction.SnapshotUnit;
+import assent.internal.transaction.Unit;
+import java.sql.Connection;
+import java.sql.SQLException;
+
+/** Refuses the writes that a thread in a transaction sends on a connection of the pool itself. */
+final class BypassGuard {
+  private static final ThreadLocal<Boolean> BORROWING = new ThreadLocal<>();
+
+  private volatile Cluster cluster; // Null until the application can begin a transaction.
+
+  void activate(Cluster value) {
+    cluster = value;
+  }
+
+  /** The starter's own connections may come through guarded pools, as behind a router. */
+  static <T> T exempt(Operation<T, SQLException> borrowing) throws SQLException {
+    BORROWING.set(true);
+    try {
+      return borrowing.run();
+    } finally {
+      BORROWING.remove();
+    }
+  }
+
+  /** Without safeguards, a connection that is obtained outside a transaction stays the pool's. */
+  Connection guard(Connection connection, String bean) {
+    boolean needed = cluster != null && BORROWING.get() == null
+        && (cluster.safeguards().areOn() || isInTransaction());
+    return needed ? GuardedConnection.around(connection, this, bean) : connection;
+  }
+
+  boolean isInTransaction() {
+    Unit unit = Unit.current();
+    return unit != null && cluster.owns(unit) && !unit.state().hasEnded()
+        && !(unit instanceof SnapshotUnit);
+  }
+
+  /** In a transaction. A refusal also prevents its commit. */
+  void beforeWrite(String bean) throws SQLException {
+    if (cluster.safeguards().apply("A write in a transaction uses a connection from "
+        + "DataSource.getConnection(), and so is not rolled back with it")) {
+      SQLException refusal = new SQLException("the connection comes from getConnection() of the "
+          + "bean '" + bean + "', so this statement would not be part of " + Unit.current()
+          + ": use JdbcClient, DataSourceUtils or TransactionAwareDataSourceProxy on the bean that "
+          + "has the resource, or run it with the propagation NOT_SUPPORTED", "25000");
+      Unit.current().state().fail(refusal);
+      throw refusal;
+    }
+  }
+}

@@ -1,0 +1,83 @@
+package assent.spring;
+
+import assent.internal.transport.Background;
+import java.lang.reflect.Member;
+import java.lang.reflect.Modifier;
+import java.sql.Connection;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
+import javax.sql.DataSource;
+import org.aopalliance.intercept.MethodInterceptor;
+import org.springframework.aop.framework.ProxyFactory;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.config.BeanPostProcessor;
+import org.springframework.core.PriorityOrdered;
+import org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy;
+
+/**
+ * Replaces each DataSource bean that is not excluded by a proxy of the same class, which passes its
+ * connections to the {@link BypassGuard}.
+ */
+final class BypassGuardInstaller implements BeanPostProcessor, PriorityOrdered {
+  private final BypassGuard guard = new BypassGuard();
+  private final Set<String> guarded = ConcurrentHashMap.newKeySet();
+  private final ObjectProvider<AssentProperties> properties;
+
+  BypassGuardInstaller(ObjectProvider<AssentProperties> properties) {
+    this.properties = properties;
+  }
+
+  BypassGuard guard() {
+    return guard;
+  }
+
+  boolean hasGuarded(String bean) {
+    return guarded.contains(bean);
+  }
+
+  /** Before those that wrap a pool in a class of their own. */
+  @Override
+  public int getOrder() {
+    return LOWEST_PRECEDENCE;
+  }
+
+  @Override
+  public Object postProcessAfterInitialization(Object bean, String name) {
+    if (!(bean instanceof DataSource) || bean instanceof TransactionAwareDataSourceProxy
+        || properties.getObject().excludedDataSources().contains(name)
+        || !allowsProxy(bean.getClass())) {
+      return bean;
+    }
+    ProxyFactory factory = new ProxyFactory(bean);
+    factory.setProxyTargetClass(true);
+    factory.addAdvice((MethodInterceptor) call -> {
+      Object result = call.proceed();
+      return result instanceof Connection connection
+          && call.getMethod().getReturnType() == Connection.class
+          ? guard.guard(connection, name) : result;
+    });
+    try {
+      Object proxy = factory.getProxy(bean.getClass().getClassLoader());
+      guarded.add(name);
+      return proxy;
+    } catch (RuntimeException e) { // As for a private class, or in a native image.
+      Background.LOG.log(System.Logger.Level.DEBUG, "the bean '" + name + "' allows no proxy", e);
+      return bean;
+    }
+  }
+
+  /** A final method or a field of the proxy would not reach the bean. */
+  private static boolean allowsProxy(Class<?> type) {
+    return type == Object.class || !Modifier.isFinal(type.getModifiers())
+        && reachable(type.getDeclaredFields()).findAny().isEmpty()
+        && reachable(type.getDeclaredMethods()).noneMatch(Modifier::isFinal)
+        && allowsProxy(type.getSuperclass());
+  }
+
+  /** The modifiers of the instance members that an application's other classes may use. */
+  private static Stream<Integer> reachable(Member[] members) {
+    return Stream.of(members).filter(member -> !member.isSynthetic()).map(Member::getModifiers)
+        .filter(bits -> (bits & (Modifier.STATIC | Modifier.PRIVATE | Modifier.PROTECTED)) == 0);
+  }
+}

@@ -1,0 +1,19 @@
+package assent.spring;
+
+import org.springframework.util.ClassUtils;
+
+/** The optional libraries that the application has. */
+final class Libraries {
+  static final boolean HAS_JPA = isPresent("org.springframework.orm.jpa.JpaTransactionManager")
+      && isPresent("jakarta.persistence.EntityManagerFactory");
+  static final boolean HAS_JMS = isPresent("jakarta.jms.Session")
+      && isPresent("org.springframework.jms.listener.DefaultMessageListenerContainer");
+  static final boolean HAS_TEST =
+      isPresent("org.springframework.test.context.transaction.TestTransaction");
+
+  private Libraries() {}
+
+  static boolean isPresent(String type) {
+    return ClassUtils.isPresent(type, Libraries.class.getClassLoader());
+  }
+}
