@@ -13,7 +13,10 @@ import org.springframework.context.annotation.AnnotationConfigApplicationContext
 import org.springframework.core.env.MapPropertySource;
 import tools.jackson.databind.JsonNode;
 
-/** A pool for each database, and the starter. Each bean has the name of its resource. */
+/**
+ * Two pools for each database, and the starter. The first bean has the name of its resource. The
+ * second connects only for the command {@code second_pool}.
+ */
 @ImportAutoConfiguration(AssentAutoConfiguration.class)
 final class Application {
   static final Duration PATIENCE = Duration.ofSeconds(60);
@@ -22,15 +25,20 @@ final class Application {
   static AnnotationConfigApplicationContext start(JsonNode c) {
     AnnotationConfigApplicationContext context = new AnnotationConfigApplicationContext();
     context.getEnvironment().getPropertySources().addFirst(new MapPropertySource("driver",
-        Map.of("assent.resources[bank_pg]", "bank_pg", "assent.resources[bank_my]", "bank_my")));
+        Map.of("assent.resources[bank_pg]", "bank_pg", "assent.resources[bank_my]", "bank_my",
+            "assent.resources[second_bank_pg]", "bank_pg",
+            "assent.resources[second_bank_my]", "bank_my")));
     int size = c.path("lend").path("size").asInt(c.path("pool").asBoolean(false) ? 1 : 4);
     URI pg = URI.create(c.get("postgresql").asString());
     JsonNode my = c.get("mariadb");
-    context.registerBean("bank_pg", HikariDataSource.class, () -> pool(size, pg.getUserInfo(),
-        "jdbc:postgresql://" + pg.getHost() + ":" + pg.getPort() + pg.getPath()));
-    context.registerBean("bank_my", HikariDataSource.class, () -> pool(size,
-        my.get("user").asString(), "jdbc:mariadb://" + my.get("host").asString() + ":"
-            + my.get("port") + "/" + my.get("database").asString() + "?sslMode=DISABLED"));
+    for (String prefix : List.of("", "second_")) {
+      context.registerBean(prefix + "bank_pg", HikariDataSource.class, () -> pool(size,
+          pg.getUserInfo(),
+          "jdbc:postgresql://" + pg.getHost() + ":" + pg.getPort() + pg.getPath()));
+      context.registerBean(prefix + "bank_my", HikariDataSource.class, () -> pool(size,
+          my.get("user").asString(), "jdbc:mariadb://" + my.get("host").asString() + ":"
+              + my.get("port") + "/" + my.get("database").asString() + "?sslMode=DISABLED"));
+    }
     context.registerBean(AssentClient.class, () -> new AssentClient(options(c)),
         bean -> bean.setDependsOn("bank_pg", "bank_my"));
     context.register(Application.class);
@@ -54,6 +62,7 @@ final class Application {
     ClientOptions options = new ClientOptions().localFirst(true).agents(String.join(",", agents))
         .coordinators(String.join(",",
             c.get("coordinators").valueStream().map(JsonNode::asString).toList()))
+        .safeguards(c.path("safeguards").asBoolean(true))
         .promotionTimeout(Duration.ofMillis(c.get("promote_ms").asLong()))
         .timeouts(new Timeouts(PATIENCE, PATIENCE, Duration.ofMillis(c.get("work_ms").asLong()),
             PATIENCE, PATIENCE));

@@ -12,6 +12,7 @@ import assent.NamedLock;
 import assent.OutcomeUnknownException;
 import assent.Transaction;
 import assent.TransactionOptions;
+import assent.spring.DistributedTransactionTemplate;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import java.io.IOException;
@@ -128,6 +129,8 @@ public final class SpringDriver {
           statement.execute(sql);
         }
       }
+      case "outside" -> outside(resource, sql);
+      case "second_pool" -> query("second_" + resource, sql);
       case "end_locally" -> endLocally(resource, c.get("commit").asBoolean());
       case "nested" -> nested(resource, sql, c.get("commit").asBoolean());
       case "spawn" -> taskResource = resource;
@@ -183,6 +186,13 @@ public final class SpringDriver {
 
   private void transaction(JsonNode c) {
     TransactionTemplate template = template();
+    if (!c.path("ordinary").asBoolean(false) || c.path("declared").asBoolean(false)) {
+      template = new DistributedTransactionTemplate(template.getTransactionManager());
+    }
+    transaction(c, template);
+  }
+
+  private void transaction(JsonNode c, TransactionTemplate template) {
     if (c.has("timeout_ms")) {
       template.setTimeout(Math.toIntExact(c.get("timeout_ms").asLong() / 1000));
     }
@@ -231,6 +241,12 @@ public final class SpringDriver {
     } else {
       connection.rollback();
     }
+  }
+
+  private void outside(String resource, String sql) {
+    TransactionTemplate template = template();
+    template.setPropagationBehavior(TransactionDefinition.PROPAGATION_NOT_SUPPORTED);
+    template.executeWithoutResult(status -> query(resource, sql));
   }
 
   private void nested(String resource, String sql, boolean commit) {
