@@ -9,22 +9,42 @@ from pathlib import Path
 from assent_testkit.cluster import shared
 from java_programs import JAVA, JAVAC, ROOT, example, imports, jdbc_urls
 
-BUILT = ROOT / "build/java/starter-tests"
+ON_BOOT_3 = os.environ.get("ASSENT_STARTER_STACK") == "boot-3"
+BUILT = ROOT / "build/java" / ("starter-tests-boot-3" if ON_BOOT_3 else "starter-tests")
 CLASS_PATH = (BUILT / "class-path").read_text("utf-8").strip()
 GUIDE = (ROOT / "docs/guides/spring.md").read_text("utf-8")
 # The libraries that the starter uses only if the application has them.
 OPTIONAL = re.compile("hibernate|jpa|-orm-|persistence-api|transaction-api|jms|web|tomcat|servlet"
-                      "|health|restclient|http|spring-data|boot-data")
+                      "|health|restclient|http|spring-data|boot-data|actuator|spring-test")
 IMPORTS = imports("assent", "com.zaxxer.hikari", "javax.sql", *(
     f"org.springframework.{name}" for name in """beans.factory.annotation boot boot.autoconfigure
-        boot.context.properties boot.jpa context.annotation jdbc.core.simple orm.jpa stereotype
-        transaction.annotation""".split()))
+        boot.context.properties context.annotation jdbc.core.simple jdbc.datasource orm.jpa
+        stereotype transaction.annotation transaction.support""".split()),
+    "org.springframework.boot." + ("orm.jpa" if ON_BOOT_3 else "jpa"))
+MAIN = """
+@EnableAutoConfiguration
+class Main {
+  public static void main(String[] arguments) {
+    Bank.main(arguments);
+    System.setProperty("spring.config.name", "replicas");
+    Class<?>[] sources = {Main.class, Replicas.class};
+    try (var context = SpringApplication.run(sources, arguments)) {
+      var template = context.getBean(TransactionTemplate.class);
+      template.setReadOnly(true);
+      String pool = template.execute(status -> context.getBean(JdbcClient.class)
+          .sql("SHOW application_name").query(String.class).single());
+      org.springframework.util.Assert.state(pool.equals("replica"), pool);
+    }
+  }
+}
+"""
 
 
 def environment() -> dict[str, str]:
     postgresql, mariadb = jdbc_urls(shared())
     return {**os.environ, **shared().environment(), "POSTGRESQL_JDBC_URL": postgresql,
-            "MARIADB_JDBC_URL": mariadb, "LEADER": shared().members.leader().address}
+            "MARIADB_JDBC_URL": mariadb, "LEADER": shared().members.leader().address,
+            "REPLICA_JDBC_URL": postgresql + "&ApplicationName=replica"}
 
 
 class Starter(unittest.TestCase):
@@ -38,13 +58,16 @@ class Starter(unittest.TestCase):
         directory = Path(self.enterContext(tempfile.TemporaryDirectory()))
         source = directory / "Bank.java"
         source.write_text("package bank;\n" + IMPORTS + "".join(
-            example(f"class {name}", GUIDE) for name in ("Bank", "Factories", "Checkout")), "utf-8")
-        (directory / "application.properties").write_text(example("jdbc-url=", GUIDE), "utf-8")
+            example(f"class {name}", GUIDE)
+            for name in ("Bank", "Factories", "Checkout", "Replicas"))
+            + MAIN, "utf-8")
+        for name, text in (("application", "bank.pg.jdbc-url="), ("replicas", "replica.jdbc-url=")):
+            (directory / f"{name}.properties").write_text(example(text, GUIDE), "utf-8")
         subprocess.run([*JAVAC, "-cp", CLASS_PATH, "-d", directory, source], check=True)
         (directory / "bank/Factories.class").unlink()
         jars = [jar for jar in CLASS_PATH.split(":") if not OPTIONAL.search(Path(jar).name)]
         before = shared().balances()
-        subprocess.run([*JAVA, "-cp", ":".join([*jars, str(directory)]), "bank.Bank",
+        subprocess.run([*JAVA, "-cp", ":".join([*jars, str(directory)]), "bank.Main",
                         "--logging.level.root=warn", "--spring.main.banner-mode=off",
                         "--assent.promotion-timeout=60s"], env=environment(), check=True)
         self.assertEqual(shared().balances(), [before[0] - 50, before[1] + 50])

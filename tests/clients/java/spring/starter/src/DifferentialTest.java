@@ -29,12 +29,15 @@ final class DifferentialTest {
   void theStarterChangesNothing(Servers server, boolean jpa) {
     try (Shop plain = Shop.on(server).jpa(jpa).withoutStarter().start();
         Shop whole = Shop.on(server).jpa(jpa).start();
+        Shop guarded = Shop.on(server).jpa(jpa).set("assent.safeguards", true).start();
         Shop split = Shop.on(server, server).jpa(jpa).start()) {
       for (long seed = FIRST_SEED; seed < FIRST_SEED + PROGRAMS; seed++) {
         Program program = Program.generate(seed, jpa);
         Interpreter.Transcript expected = Interpreter.run(program, plain, server);
         assertEquals(expected, Interpreter.run(program, whole, server), () -> "one: " + program);
         assertEquals(expected, Interpreter.run(program, split, server), () -> "two: " + program);
+        assertEquals(expected, Interpreter.run(program, guarded, server),
+            () -> "safeguards: " + program);
       }
     }
   }

@@ -6,6 +6,7 @@ import static org.springframework.transaction.TransactionDefinition.PROPAGATION_
 import assent.AbortedException;
 import assent.AssentClient;
 import assent.TransactionOptions;
+import assent.spring.DistributedTransactionTemplate;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -50,6 +51,7 @@ final class Interpreter {
   private final CompletableFuture<Void> hooksDone = new CompletableFuture<>();
   private final AtomicInteger debits = new AtomicInteger();
   private int serviceCalls;
+  private int calls;
 
   private Interpreter(Shop shop, StockService service, Servers server) {
     this.shop = shop;
@@ -217,7 +219,21 @@ final class Interpreter {
   }
 
   private void call(Program.Step step, Place place) {
+    AssentClient client = place.shop().client();
+    // With safeguards, ordinary and distributed transactions nest in both directions.
+    boolean distributed =
+        client != null && client.cluster().safeguards().areOn() && calls++ % 2 == 0;
+    if (distributed && step.propagation() == PROPAGATION_REQUIRES_NEW && !step.readOnly()
+        && !step.serializable() && !step.marksRollback()) {
+      events.add("new true, active true");
+      place.shop().transactional(one -> one.setPropagationBehavior(PROPAGATION_NOT_SUPPORTED),
+          () -> client.run(ONCE, tx -> run(step.body(), place.suspended())));
+      return;
+    }
     TransactionTemplate template = place.shop().template();
+    if (distributed) {
+      template = new DistributedTransactionTemplate(template.getTransactionManager());
+    }
     template.setPropagationBehavior(step.propagation());
     template.setReadOnly(step.readOnly());
     // PostgreSQL's predicate locks cover whole pages, and so the rows of other levels.

@@ -1,0 +1,14 @@
+# Gives the tests the names of Spring Boot 3.
+s/boot\.hibernate\.autoconfigure\./boot.autoconfigure.orm.jpa./
+s/boot\.jdbc\.autoconfigure\./boot.autoconfigure.jdbc./
+s/boot\.persistence\.autoconfigure\./boot.autoconfigure.domain./
+s/boot\.jpa\./boot.orm.jpa./
+s/boot\.health\.contributor\./boot.actuate.health./
+s/assent\.spring\.AssentHealthIndicator/org.springframework.boot.actuate.health.HealthIndicator/
+s/AssentHealthIndicator\.DEGRADED/new Status("DEGRADED")/
+s/AssentHealthIndicator/HealthIndicator/
+# JPA 3.1 has no unnamed generators.
+s/@TableGenerator\(/&name = "ids", /
+s/GenerationType\.TABLE/&, generator = "ids"/
+# Its libraries need a further round trip for each transaction on PostgreSQL, also without Assent.
+s/assertEquals\(9, count\)/assertEquals(12, count)/
