@@ -10,5 +10,3 @@ s/AssentHealthIndicator/HealthIndicator/
 # JPA 3.1 has no unnamed generators.
 s/@TableGenerator\(/&name = "ids", /
 s/GenerationType\.TABLE/&, generator = "ids"/
-# Its libraries need a further round trip for each transaction on PostgreSQL, also without Assent.
-s/assertEquals\(9, count\)/assertEquals(12, count)/

@@ -110,6 +110,12 @@
           <groupId>jakarta.jms</groupId>
           <artifactId>jakarta.jms-api</artifactId>
         </dependency>
+        <!-- With Boot 3's version, the round trips that the tests count vary from run to run. -->
+        <dependency>
+          <groupId>org.postgresql</groupId>
+          <artifactId>postgresql</artifactId>
+          <version>42.7.14</version>
+        </dependency>
       </dependencies>
     </profile>
   </profiles>
