@@ -6,12 +6,15 @@ import static org.springframework.transaction.TransactionDefinition.PROPAGATION_
 import static org.springframework.transaction.TransactionDefinition.PROPAGATION_NOT_SUPPORTED;
 import static org.springframework.transaction.TransactionDefinition.PROPAGATION_REQUIRES_NEW;
 
+import assent.Transaction;
+import assent.spring.AssentRequestInterceptor;
 import assent.spring.DistributedTransactionTemplate;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -29,6 +32,7 @@ import org.springframework.jdbc.support.JdbcTransactionManager;
 import org.springframework.transaction.UnexpectedRollbackException;
 import org.springframework.transaction.annotation.Transactional;
 import org.springframework.transaction.support.TransactionTemplate;
+import org.springframework.web.client.RestClient;
 
 /** The starter with safeguards, with accounts in PostgreSQL and items in MariaDB. */
 final class SafeguardsTest {
@@ -47,7 +51,7 @@ final class SafeguardsTest {
 
   @BeforeAll
   static void start() {
-    shop = application().start();
+    shop = application().set("assent.propagate-to", "stock.invalid").start();
   }
 
   private static Shop.Builder application() {
@@ -209,6 +213,28 @@ final class SafeguardsTest {
           status.rollbackToSavepoint(savepoint);
         }));
     TransactionsTest.assertAmounts(100, 100);
+  }
+
+  @Test
+  void aNestedRollbackAbortsOnlyIfAnEarlierContextCanBeReused() {
+    Consumer<Runnable> afterCall = call -> shop.template().executeWithoutResult(status -> {
+      shop.orders.update(DEBIT);
+      call.run();
+      status.rollbackToSavepoint(status.createSavepoint());
+    });
+    assertThrows(UnexpectedRollbackException.class,
+        () -> afterCall.accept(() -> shop.client().current().orElseThrow().context()));
+    TransactionsTest.assertAmounts(100, 100);
+
+    RestClient intercepted = RestClient.builder()
+        .requestInterceptor(shop.context.getBean(AssentRequestInterceptor.class))
+        .requestInterceptor((request, body, next) -> {
+          assertTrue(request.getHeaders().getFirst(Transaction.HEADER).contains("remaining-ms"));
+          throw new ArithmeticException();
+        }).build();
+    afterCall.accept(() -> assertThrows(ArithmeticException.class,
+        () -> intercepted.get().uri("http://stock.invalid/").retrieve().toBodilessEntity()));
+    TransactionsTest.assertAmounts(99, 100);
   }
 
   @Test

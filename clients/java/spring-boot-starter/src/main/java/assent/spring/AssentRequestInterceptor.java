@@ -2,6 +2,7 @@ package assent.spring;
 
 import assent.AssentClient;
 import assent.Transaction;
+import assent.internal.transaction.Unit;
 import java.io.IOException;
 import java.net.URI;
 import java.util.List;
@@ -48,7 +49,10 @@ public final class AssentRequestInterceptor implements ClientHttpRequestIntercep
   public ClientHttpResponse intercept(HttpRequest request, byte[] body,
       ClientHttpRequestExecution execution) throws IOException {
     if (isListed(request.getURI())) {
-      client.current().ifPresent(tx -> request.getHeaders().set(Transaction.HEADER, tx.context()));
+      client.current().ifPresent(tx -> {
+        request.getHeaders().set(Transaction.HEADER, tx.context());
+        Unit.current().state().noteSingleUse();
+      });
     }
     return execution.execute(request, body);
   }

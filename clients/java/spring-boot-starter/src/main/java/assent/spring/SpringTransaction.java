@@ -264,6 +264,11 @@ final class SpringTransaction {
       unit.state().fail(new IllegalStateException(
           "a nested transaction was rolled back, but its work in another service or at an agent "
           + "can't be undone alone: do that work outside it"));
+    } else if (unit.state().hasLooseContext() && safeguards.apply("A nested transaction was rolled "
+        + "back after Transaction.context(), and may have left the work of a service in place")) {
+      unit.state().fail(new IllegalStateException("a nested transaction was rolled back after "
+          + "Transaction.context(), so it may have called a service whose work can't be undone "
+          + "alone: pass the context on with assent.propagate-to, or run it before the call"));
     } else if (nested.foreignStatements != foreignStatements.get() && safeguards.apply(
         "The rollback of a nested transaction has undone a statement of another thread")) {
       unit.state().fail(new IllegalStateException("a nested transaction was rolled back, and with "

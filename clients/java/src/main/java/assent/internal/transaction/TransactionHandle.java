@@ -26,6 +26,7 @@ record TransactionHandle(Shared shared, UnitState state, AgentWork agentWork, Ru
   @Override
   public String context() {
     state.exported = true;
+    state.looseContexts.incrementAndGet();
     state.remoteWork.incrementAndGet();
     return begun(() -> new TransactionContext(state.gtrid,
         Deadlines.left(state.deadline).toMillis(), state.token).text());

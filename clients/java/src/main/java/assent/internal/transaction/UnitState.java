@@ -26,6 +26,8 @@ public final class UnitState {
   volatile boolean exported;
   /** Counts the calls that may have led to work elsewhere: in another service, or at an agent. */
   final AtomicInteger remoteWork = new AtomicInteger();
+  /** Counts the contexts that the application may send at any time. */
+  final AtomicInteger looseContexts = new AtomicInteger();
   /** It has requested a named lock. */
   volatile boolean locking;
 
@@ -44,6 +46,16 @@ public final class UnitState {
   /** If it has changed since a savepoint, a rollback to that can't undo all the work. */
   public int remoteWork() {
     return remoteWork.get();
+  }
+
+  /** Whether a service may be called without a change of {@link #remoteWork}. */
+  public boolean hasLooseContext() {
+    return looseContexts.get() > 0;
+  }
+
+  /** An interceptor has obtained one context, and sends it only with the current request. */
+  public void noteSingleUse() {
+    looseContexts.decrementAndGet();
   }
 
   public boolean hasEnded() {
