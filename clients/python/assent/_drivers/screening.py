@@ -54,6 +54,7 @@ _PLAIN = re.compile(r"\s*(?:SELECT|INSERT|UPDATE|DELETE|WITH)\b", re.I)
 _LEVEL = re.compile(r"(?:ISOLATION LEVEL )?(?:SERIALIZABLE|REPEATABLE READ|READ \w*COMMITTED) ?")
 _READS = frozenset({"SELECT", "WITH", "VALUES", "TABLE", "SHOW", "EXPLAIN", "DESCRIBE", "(", "SET",
                     "PRAGMA", "BEGIN", "SAVEPOINT", "RELEASE", "ROLLBACK"})
+_WRITING_FUNCTIONS = frozenset({"ASSENT_PUBLISH", "ASSENT_STEP", "PG_NOTIFY"})
 _WRITES = frozenset({"INTO", "UPDATE", "DELETE"})
 _MAYBE_UNTRACKED = re.compile("NOTHING|LO_|AGAINST", re.I)
 
@@ -170,7 +171,9 @@ def why_not_serializable(sql: str, dialect: Dialect) -> Optional[str]:
     return None
 
 
-def may_write(sql: str, postgresql: bool) -> bool:
-    """Whether the text changes rows or locks them for update. Does not see into functions."""
-    return any(words[0] not in _READS or not _WRITES.isdisjoint(words)
+def may_write(sql: str, postgresql: bool, by_functions: bool = False) -> bool:
+    """Whether the text changes rows or locks them for update. It does not see into functions, but
+    `by_functions` counts those that are known to write."""
+    writes = _WRITES | _WRITING_FUNCTIONS if by_functions else _WRITES
+    return any(words[0] not in _READS or not writes.isdisjoint(words)
                for words in _statements(sql, POSTGRESQL if postgresql else mysql_dialect_of(sql)))

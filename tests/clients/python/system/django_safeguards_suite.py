@@ -6,6 +6,7 @@ import functools
 import threading
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, closing, suppress
+from importlib import import_module
 from typing import TYPE_CHECKING, Any, Callable, List, Optional
 from unittest import mock
 
@@ -15,6 +16,7 @@ from asgiref.sync import async_to_sync, sync_to_async
 from assent_testkit.wiretap import Wiretap
 from django import VERSION
 from django import test as django_test
+from django.contrib import admin
 from django.db import IntegrityError, OperationalError, connections, transaction
 from django.db.utils import load_backend
 from django.http import HttpResponse
@@ -39,6 +41,7 @@ Entry = django_setup.configure(__name__, LOGGING_CONFIG=None, DATABASES={
     "audit": django_setup.database("postgresql", BACKENDS, ASSENT_RESOURCE=None),
     "replica": replica}, MIDDLEWARE=["assent.django.Middleware"])
 require("assent.django")  # As in a project, after the settings.
+is_declared = import_module("assent.django._declarations").is_declared
 
 
 def tearDownModule() -> None:
@@ -182,6 +185,13 @@ class Common(Configured):
         serve(list, "/guide/sku")
         self.assert_kept(*["class declared dispatch handler hidden sku"] * 2)
 
+    def test_declaration_of_an_admin(self) -> None:
+        declared = assent.django.distributed(type("Declared", (admin.ModelAdmin,), {}))
+        for kind in (admin.ModelAdmin, declared):
+            urls = kind(Entry, admin.AdminSite(f"site {kind.__name__}")).get_urls()
+            self.assertEqual({is_declared(one.callback, "POST") for one in urls if one.name},
+                             {kind is declared})
+
     def test_transaction_control_as_text_is_refused(self) -> None:
         def work() -> None:
             add("a", alias)
@@ -220,6 +230,17 @@ class Common(Configured):
 
         self.assertRaises(assent.Aborted, serve, work)
         self.assert_kept("", "")
+
+    def test_publishing_counts_as_a_write(self) -> None:
+        def work() -> None:
+            self.assertIn("assent.detached", str(in_executor(lambda: publish("default"))))
+            self.assertRaisesRegex(assent.InvalidArgument, "would not be part", publish, "replica")
+
+        def publish(alias: str) -> None:
+            execute(connections[alias], "SELECT assent_publish('events', 'key', '{}')")
+
+        self.assertRaises(assent.Aborted, serve, work)
+        self.assertRaises(assent.Aborted, assent.django.atomic(work))
 
     def test_scope_inside_a_plain_block_is_refused(self) -> None:
         if "TEST_MODE" in self.options and VERSION < (4, 1):

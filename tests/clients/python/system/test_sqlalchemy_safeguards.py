@@ -333,6 +333,13 @@ class InnerSessions(SafeguardsTest):
             self.assertRaises(assent.Aborted, session.commit)
         self.assert_kept("", "")
 
+    def test_publishing_counts_as_a_write(self) -> None:
+        sessions = self.sessions()
+        with sessions() as session, sessions() as other:
+            write(session, Order(v="x"))
+            self.assertRaisesRegex(assent.InvalidArgument, r"Session.begin\(\)", run, other, Order,
+                                   "SELECT assent_publish('events', 'key', '{}')")
+
     def test_lost_commit_is_reported(self) -> None:
         sessions = self.sessions()
         with self.assertRaisesRegex(assent.InvalidArgument, "discarded"), sessions() as session:

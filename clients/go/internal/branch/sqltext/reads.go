@@ -45,7 +45,7 @@ func (r reading) onlyReads() bool {
 		}
 		for _, word := range words {
 			switch word {
-			case "INSERT", "UPDATE", "DELETE", "MERGE", "INTO", "ANALYZE", "ANALYSE",
+			case "INSERT", "UPDATE", "DELETE", "MERGE", "INTO", "ANALYZE", "ANALYSE", "ASSENT_PUBLISH", "ASSENT_STEP",
 				"SETVAL", "PG_NOTIFY", "LO_CREATE", "LO_FROM_BYTEA", "LO_PUT", "LO_UNLINK":
 				return false
 			}

@@ -10,7 +10,8 @@ func TestIsRead(t *testing.T) {
 		false: {"INSERT INTO t VALUES (1) RETURNING 1", "WITH a AS (DELETE FROM t RETURNING 1) SELECT 1", "SELECT 1; DROP TABLE t",
 			"SELECT 1 INTO t", "SELECT 1 FROM t FOR UPDATE", "CALL p()", "SET x = 1", "EXPLAIN ANALYZE EXECUTE p", "name",
 			"SELECT pg_notify('a', 'b')", "/*! DELETE FROM t */", "SELECT 1 # 2; DELETE FROM t", "--comment\nDELETE FROM t",
-			`SELECT '\'; DELETE FROM t; -- '`, "#\nDELETE FROM `t`"},
+			`SELECT '\'; DELETE FROM t; -- '`, "#\nDELETE FROM `t`", "SELECT public.assent_publish($1, $2, $3)",
+			"select assent_step($1, $2, 'message')"},
 	} {
 		for _, sql := range texts {
 			if got := IsRead(sql); got != want {

@@ -79,8 +79,8 @@ class Scope(ABC):
         source.integrated = True
         rules.begin(source)
         self._guards: List[Any] = [
-            WriteGuard(source, connections[alias], self.wrappers.__contains__,
-                       None if rules.exclusive else rules.safeguards)
+            WriteGuard(source, connections[alias], self.wrappers.__contains__, rules.safeguards,
+                       rules.exclusive)
             for alias, database in settings.DATABASES.items()
             if database.get(RESOURCE) not in rules.members and rules.covers(alias, database)]
         if source.pending:

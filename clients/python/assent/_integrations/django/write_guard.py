@@ -9,31 +9,39 @@ from ...errors import InvalidArgument
 from .rules import RESOURCE, Rules, rules_of
 
 
-def _writes(sql: Any, wrapper: Any) -> bool:
-    return may_write(str(sql), wrapper.vendor == "postgresql")
+def _writes(sql: Any, wrapper: Any, by_functions: bool = True) -> bool:
+    return may_write(str(sql), wrapper.vendor == "postgresql", by_functions)
 
 
 class WriteGuard:
     """An execute wrapper."""
 
     def __init__(self, source: Any, wrapper: Any, allowed: Callable[[Any], bool],
-                 only_with: Optional[Safeguards] = None) -> None:
-        """`source`: a Unit or a PendingUnit. `allowed`: whether the database now takes part."""
+                 safeguards: Safeguards, exclusive: bool = True) -> None:
+        """`source`: a Unit or a PendingUnit. `allowed`: whether the database now takes part.
+        `exclusive`: as in Rules."""
         self.source = source
         self._wrapper = wrapper
         self._allowed = allowed
-        self._only_with = only_with
+        self._safeguards = safeguards
+        self._exclusive = exclusive
         wrapper.execute_wrappers.insert(0, self)  # Django pops others from the end.
 
     def remove(self) -> None:
         if self in self._wrapper.execute_wrappers:
             self._wrapper.execute_wrappers.remove(self)
 
+    def _refuses(self, sql: Any) -> bool:
+        if not _writes(sql, self._wrapper):
+            return False
+        if self._exclusive and _writes(sql, self._wrapper, by_functions=False):
+            return True
+        return self._safeguards.apply(
+            "a write in a scope commits independently, because its alias takes no part")
+
     def __call__(self, execute: Any, sql: Any, params: Any, many: bool, context: Any) -> Any:
         wrapper = self._wrapper
-        if (self._allowed(wrapper) or scope.current() is not self.source or
-                not _writes(sql, wrapper) or self._only_with and not self._only_with.apply(
-                    "a write in a scope commits independently, because its alias takes no part")):
+        if self._allowed(wrapper) or scope.current() is not self.source or not self._refuses(sql):
             return execute(sql, params, many, context)
         remedy = ("use assent.django.atomic(), and include the alias in `using`"
                   if wrapper.settings_dict.get(RESOURCE) else
@@ -48,7 +56,8 @@ def guard_against(unit: Any, wrapper: Any) -> None:
     if unit.sealed or wrapper.settings_dict.get(RESOURCE, "") is None or any(
             isinstance(one, WriteGuard) and one.source is unit for one in wrapper.execute_wrappers):
         return
-    unit.exits.append(WriteGuard(unit, wrapper, lambda _: bool(unit.integrated)).remove)
+    guard = WriteGuard(unit, wrapper, lambda _: bool(unit.integrated), unit.shared.safeguards)
+    unit.exits.append(guard.remove)
 
 
 def inherited_rules() -> Optional[Rules]:

@@ -31,7 +31,7 @@ class Text(NamedTuple):
 
 def _read(sql: str, lexer: screening.Dialect, postgresql: bool) -> Text:
     found = tuple(one for one in screening.commands(sql, lexer) if one.verb is not Verb.OTHER)
-    return Text(screening.may_write(sql, postgresql), found)
+    return Text(screening.may_write(sql, postgresql, by_functions=True), found)
 
 
 _read_cached = functools.lru_cache(maxsize=512)(_read)
