@@ -56,6 +56,23 @@ func TestPromotedScopeUndoesANestedOneInEachDatabase(t *testing.T) {
 	})
 }
 
+func TestNestedScopeKeepsEarlierDirectWrites(t *testing.T) {
+	useSafeguards(t)
+	k, client := newTable(t), newClient(t, assent.Config{})
+	conn, err := openSQL(t, "pgx/v5", addresses[pg]).Conn(ctx)
+	must(t, err)
+	defer conn.Close()
+	db := assentsql.NewConn(pg, conn)
+	must(t, client.Run(ctx, func(tx *assent.Tx) error {
+		must(t, errorOf(conn.ExecContext(ctx, k.insert("a"))))
+		failing(t, client, tx.Context(), func(ctx context.Context) {
+			must(t, errorOf(db.In(assent.FromContext(ctx)).ExecContext(ctx, k.insert("b"))))
+		})
+		return nil
+	}, assent.Using(db)))
+	k.holds("a", "")
+}
+
 func TestScopeAndTxNestInEachOther(t *testing.T) {
 	useSafeguards(t)
 	forEachLocalDriver(t, func(t *testing.T, f localFixture) {

@@ -120,7 +120,8 @@ func (b *Branch) beforeStatement(ctx context.Context, by author, scopes []*Scope
 	}
 	start := undoPoint{at: len(h.authors), failed: b.guard.failure != nil, local: b.Local()}
 	undoable := len(lacking) > 0 && (by.tx == nil || by.tx.undoable)
-	if undoable && !start.failed && (!first || b.steps.Serializable) { // A new transaction would lose the record of its reads.
+	// A new transaction would lose the record of serializable reads, and the application's direct use of its connection.
+	if undoable && !start.failed && (!first || b.steps.Serializable || !b.Source.Pooled) {
 		start.savepoint, err = b.setSavepoint(ctx)
 	}
 	for _, start.owner = range lacking {
