@@ -45,4 +45,5 @@ class WithoutSafeguards(_NewProcess):
         self.assertEqual([self.bypass(app, row) for row in "bc"], ["ok", "ok"])
         self.assert_kept("bc", "")
         self.log.seek(0)
-        self.assertEqual(sum("ASSENT_SAFEGUARDS" in line for line in self.log), 1)
+        self.assert_behavior(sum("ASSENT_SAFEGUARDS" in line for line in self.log), 1,
+                             bypass_causes_no_warning=0)

@@ -26,6 +26,7 @@ final class Application {
     AnnotationConfigApplicationContext context = new AnnotationConfigApplicationContext();
     context.getEnvironment().getPropertySources().addFirst(new MapPropertySource("driver",
         Map.of("assent.resources[bank_pg]", "bank_pg", "assent.resources[bank_my]", "bank_my",
+            "assent.safeguards", c.path("safeguards").asBoolean(true),
             "assent.resources[second_bank_pg]", "bank_pg",
             "assent.resources[second_bank_my]", "bank_my")));
     int size = c.path("lend").path("size").asInt(c.path("pool").asBoolean(false) ? 1 : 4);

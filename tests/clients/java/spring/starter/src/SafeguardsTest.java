@@ -22,6 +22,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.boot.jdbc.metadata.CompositeDataSourcePoolMetadataProvider;
+import org.springframework.boot.jdbc.metadata.DataSourcePoolMetadata;
+import org.springframework.boot.jdbc.metadata.DataSourcePoolMetadataProvider;
 import org.springframework.core.NestedExceptionUtils;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DataSourceUtils;
@@ -235,6 +238,17 @@ final class SafeguardsTest {
     afterCall.accept(() -> assertThrows(ArithmeticException.class,
         () -> intercepted.get().uri("http://stock.invalid/").retrieve().toBodilessEntity()));
     TransactionsTest.assertAmounts(99, 100);
+  }
+
+  @Test
+  void theMetricsOfAGuardedPoolStayAvailable() {
+    DataSourcePoolMetadata metadata = new CompositeDataSourcePoolMetadataProvider(
+        shop.context.getBeansOfType(DataSourcePoolMetadataProvider.class).values())
+        .getDataSourcePoolMetadata(shop.orders.getDataSource());
+    shop.transactional(() -> {
+      shop.orders.update(DEBIT);
+      assertEquals(1, metadata.getActive());
+    });
   }
 
   @Test

@@ -2,6 +2,7 @@ package assent.spring;
 
 import assent.AssentClient;
 import assent.ClientOptions;
+import assent.internal.values.Safeguards;
 import assent.jakarta.AssentFilter;
 import java.util.List;
 import javax.sql.DataSource;
@@ -71,15 +72,15 @@ public final class AssentAutoConfiguration {
   static class Transactions {
     @Bean
     Databases assentDatabases(AssentClient client, AssentProperties properties,
-        ConfigurableEnvironment environment, ConfigurableListableBeanFactory beans,
-        BypassGuardInstaller guards) {
-      boolean safeguards = AssentProperties.safeguards(environment);
+        ConfigurableListableBeanFactory beans, BypassGuardInstaller guards) {
+      boolean safeguards = guards.isEnabled();
       if (client.cluster().isInTestMode() != properties.testMode()
           || !client.cluster().isLocalFirst()
-          || safeguards && !client.cluster().safeguards().areOn()) {
+          || safeguards != client.cluster().safeguards().areOn()) {
         throw new UnsafeSetupException("The application's AssentClient bean does not match the "
             + "starter's settings.", "Remove it, or create it with localFirst(true), safeguards("
-            + safeguards + ") and testMode(" + properties.testMode() + ").");
+            + safeguards + ") and testMode(" + properties.testMode() + "), as in "
+            + "assent.safeguards and assent.test-mode.");
       }
       if (beans.getBeanNamesForType(AssentClient.class).length == 0) {
         throw new UnsafeSetupException("The AssentClient bean belongs to a parent context, so its "
@@ -92,8 +93,9 @@ public final class AssentAutoConfiguration {
 
     @Bean
     static BypassGuardInstaller assentBypassGuardInstaller(
-        ObjectProvider<AssentProperties> properties) {
-      return new BypassGuardInstaller(properties);
+        ObjectProvider<AssentProperties> properties, ConfigurableEnvironment environment) {
+      return new BypassGuardInstaller(properties,
+          new Safeguards(AssentProperties.safeguards(environment)).areOn());
     }
 
     /** The parameters make Spring close it before the client and the pools. */

@@ -27,10 +27,8 @@ final class BypassGuard {
     }
   }
 
-  /** Without safeguards, a connection that is obtained outside a transaction stays the pool's. */
   Connection guard(Connection connection, String bean) {
-    boolean needed = cluster != null && BORROWING.get() == null
-        && (cluster.safeguards().areOn() || isInTransaction());
+    boolean needed = cluster != null && BORROWING.get() == null;
     return needed ? GuardedConnection.around(connection, this, bean) : connection;
   }
 
@@ -42,14 +40,11 @@ final class BypassGuard {
 
   /** In a transaction. A refusal also prevents its commit. */
   void beforeWrite(String bean) throws SQLException {
-    if (cluster.safeguards().apply("A write in a transaction uses a connection from "
-        + "DataSource.getConnection(), and so is not rolled back with it")) {
-      SQLException refusal = new SQLException("the connection comes from getConnection() of the "
-          + "bean '" + bean + "', so this statement would not be part of " + Unit.current()
-          + ": use JdbcClient, DataSourceUtils or TransactionAwareDataSourceProxy on the bean that "
-          + "has the resource, or run it with the propagation NOT_SUPPORTED", "25000");
-      Unit.current().state().fail(refusal);
-      throw refusal;
-    }
+    SQLException refusal = new SQLException("the connection comes from getConnection() of the "
+        + "bean '" + bean + "', so this statement would not be part of " + Unit.current()
+        + ": use JdbcClient, DataSourceUtils or TransactionAwareDataSourceProxy on the bean that "
+        + "has the resource, or run it with the propagation NOT_SUPPORTED", "25000");
+    Unit.current().state().fail(refusal);
+    throw refusal;
   }
 }

@@ -9,23 +9,31 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.aopalliance.intercept.MethodInterceptor;
+import org.springframework.aop.framework.AopProxyUtils;
 import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.BeanPostProcessor;
+import org.springframework.boot.jdbc.metadata.DataSourcePoolMetadataProvider;
 import org.springframework.core.PriorityOrdered;
 import org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy;
 
 /**
- * Replaces each DataSource bean that is not excluded by a proxy of the same class, which passes its
- * connections to the {@link BypassGuard}.
+ * With safeguards, replaces each DataSource bean that is not excluded by a proxy of the same class,
+ * which passes its connections to the {@link BypassGuard}.
  */
 final class BypassGuardInstaller implements BeanPostProcessor, PriorityOrdered {
   private final BypassGuard guard = new BypassGuard();
   private final Set<String> guarded = ConcurrentHashMap.newKeySet();
   private final ObjectProvider<AssentProperties> properties;
+  private final boolean enabled;
 
-  BypassGuardInstaller(ObjectProvider<AssentProperties> properties) {
+  BypassGuardInstaller(ObjectProvider<AssentProperties> properties, boolean enabled) {
+    this.enabled = enabled;
     this.properties = properties;
+  }
+
+  boolean isEnabled() {
+    return enabled;
   }
 
   BypassGuard guard() {
@@ -44,6 +52,14 @@ final class BypassGuardInstaller implements BeanPostProcessor, PriorityOrdered {
 
   @Override
   public Object postProcessAfterInitialization(Object bean, String name) {
+    if (!enabled) {
+      return bean;
+    }
+    // Boot's providers are lambdas, and read the fields of the pool.
+    if (bean instanceof DataSourcePoolMetadataProvider provider && bean.getClass().isSynthetic()) {
+      return (DataSourcePoolMetadataProvider) source -> provider.getDataSourcePoolMetadata(
+          AopProxyUtils.getSingletonTarget(source) instanceof DataSource pool ? pool : source);
+    }
     if (!(bean instanceof DataSource) || bean instanceof TransactionAwareDataSourceProxy
         || properties.getObject().excludedDataSources().contains(name)
         || !allowsProxy(bean.getClass())) {
