@@ -451,13 +451,13 @@ class WithoutSafeguards(Configured):
         serve(lambda: add("a", "stock", "default"))
         self.assert_kept("a", "a")
 
-    def test_rollback_across_a_call_aborts(self) -> None:
-        with self.assertRaisesRegex(assent.Aborted, "another service"), assent.django.atomic():
+    def test_rollback_across_a_read_of_an_agent_only_warns(self) -> None:
+        with self.assertLogs("assent"), assent.django.atomic("default") as tx:
             add("a", "default")
             with suppress(KeyError), transaction.atomic():
-                assent.headers()
+                tx.execute("bank_my", "SELECT 1")
                 raise KeyError
-        self.assert_kept("", "")
+        self.assert_kept("a", "")
 
 
 class DriverConnections(Configured):

@@ -8,8 +8,8 @@ from ..._values.aborts import aborted
 from ..._values.safeguards import Safeguards
 
 _ALLOWED = (Verb.OTHER, Verb.SAVEPOINT, Verb.ROLLBACK_TO)
-_EARLIER_HEADERS = ("a savepoint was rolled back after assent.headers(), and the work of a service "
-                    "that was called with them in between would be kept")
+_KEPT_CALL = ("a savepoint was rolled back, but the work of a service or an agent that was called "
+              "in between is kept")
 
 
 class TransactionControl:
@@ -68,12 +68,9 @@ class TransactionControl:
         unit = self._source.resolve()
         if unit.failed or unit.sealed:
             return
-        if calls > self._calls_before.get(name.upper(), 0):
+        # Headers that were taken earlier may have been sent since.
+        may_span_call = unit.exported or calls > self._calls_before.get(name.upper(), 0)
+        if may_span_call and self._safeguards.apply(_KEPT_CALL):
             unit.fail(aborted(
                 "an inner block was rolled back, but a savepoint can't undo the work of another "
-                "service or of an agent: make the call after the statements that may fail"))
-        elif unit.exported and self._safeguards.apply(_EARLIER_HEADERS):
-            unit.fail(aborted(
-                "an inner block was rolled back after assent.headers(), so it may have called "
-                "another service, whose work a savepoint can't undo: run the statements that may "
-                "fail before the first call"))
+                "service or of an agent: run the statements that may fail before the first call"))
