@@ -147,6 +147,16 @@ class OrdinaryTransactions(Scenario):
         self.assertNotEqual(kind(self.app.end()), "ok")
         self.assert_kept("", "")
 
+    def test_one_continues_after_a_lock_timeout_only_if_mariadb_has_kept_it(self) -> None:
+        """The procedure stands in for both values of innodb_rollback_on_timeout."""
+        run(observer(MY), "CREATE PROCEDURE IF NOT EXISTS time_out(ends bool) BEGIN IF ends THEN "
+            "ROLLBACK; END IF; SIGNAL SQLSTATE 'HY000' SET MYSQL_ERRNO = 1205; END")
+        for ends, expected in ((True, (False, "")), (False, (True, "ab"))):
+            self.begin(MY)
+            self.app.fails("query", resource=MY, sql=f"CALL time_out({ends})")
+            self.app.attempt("query", resource=MY, sql=insert("b"))
+            self.assertEqual((kind(self.app.end()) == "ok", self.kept()[1]), expected)
+
     def test_one_that_began_on_postgresql_is_promoted(self) -> None:
         self.begin(PG)
         self.app.call("query", resource=MY, sql=insert("a"))

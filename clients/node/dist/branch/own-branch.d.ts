@@ -36,6 +36,7 @@ export declare class OwnBranch {
     /** No coordinator knows it. */
     get local(): boolean;
     get staysReadOnly(): boolean;
+    get plain(): boolean;
     get serializable(): boolean;
     get begun(): boolean;
     /** The database may hold work of it. */

@@ -63,6 +63,7 @@ class OwnBranch {
     /** No coordinator knows it. */
     get local() { return this.#register !== undefined && this.branch.gid === ''; }
     get staysReadOnly() { return this.local && this.modes.readOnly === true; }
+    get plain() { return this.branch.plain === true; }
     get serializable() { return this.#sql.steps.serializable; }
     get begun() { return this.stage !== 'registered'; }
     /** The database may hold work of it. */
@@ -140,8 +141,9 @@ class OwnBranch {
         let sent = false;
         this.stage = 'over';
         try {
-            if (driver.hasFailed?.())
+            if (driver.hasFailed?.() || (this.plain && await this.guard.hasGivenUp())) {
                 throw new Error('an earlier statement has failed');
+            }
             if (xa && await (0, session_js_1.leadsToMariadb)(driver, (sql) => this.run(sql)))
                 commit = (0, local_sql_js_1.asCompound)(commit);
             for (const sql of commit) {

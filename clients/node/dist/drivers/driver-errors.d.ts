@@ -12,6 +12,8 @@ export declare const isCopiedRefusal: (error: unknown) => boolean;
 export declare function hasCondition(condition: Condition, phase: Phase, error: unknown): boolean;
 /** The session is in another transaction, or in a failed one. Phase FINISH has the codes for both. */
 export declare const isSessionBusy: (error: unknown) => boolean;
+/** MariaDB and MySQL may have rolled back more than the statement. */
+export declare const mayEndTransaction: (error: unknown) => boolean;
 /** The server is a standby or read-only. */
 export declare const isNotPrimary: (error: unknown) => boolean;
 /** For the error of a statement that this package has sent. */

@@ -1,6 +1,6 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
-exports.isDriverTimeout = exports.isTransientConnectError = exports.isTransientError = exports.hasTransientCause = exports.isNotPrimary = exports.isSessionBusy = exports.isCopiedRefusal = exports.isSameError = void 0;
+exports.isDriverTimeout = exports.isTransientConnectError = exports.isTransientError = exports.hasTransientCause = exports.isNotPrimary = exports.mayEndTransaction = exports.isSessionBusy = exports.isCopiedRefusal = exports.isSameError = void 0;
 exports.codeOf = codeOf;
 exports.causesOf = causesOf;
 exports.hasCondition = hasCondition;
@@ -62,6 +62,9 @@ function hasCondition(condition, phase, error) {
 /** The session is in another transaction, or in a failed one. Phase FINISH has the codes for both. */
 const isSessionBusy = (error) => hasCondition('IN_TRANSACTION', 'FINISH', error);
 exports.isSessionBusy = isSessionBusy;
+/** MariaDB and MySQL may have rolled back more than the statement. */
+const mayEndTransaction = (error) => hasCondition('BRANCH_ROLLED_BACK', 'STATEMENT', error) || hasCondition('LOCK_WAIT_EXPIRED', 'STATEMENT', error);
+exports.mayEndTransaction = mayEndTransaction;
 /** The server is a standby or read-only. */
 const isNotPrimary = (error) => branchCauseOf('STATEMENT', error) === 'NOT_PRIMARY';
 exports.isNotPrimary = isNotPrimary;

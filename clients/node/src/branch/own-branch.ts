@@ -78,6 +78,7 @@ export class OwnBranch {
 
   get staysReadOnly(): boolean { return this.local && this.modes.readOnly === true; }
 
+  get plain(): boolean { return this.branch.plain === true; }
   get serializable(): boolean { return this.#sql.steps.serializable; }
 
   get begun(): boolean { return this.stage !== 'registered'; }
@@ -163,7 +164,9 @@ export class OwnBranch {
     let sent = false;
     this.stage = 'over';
     try {
-      if (driver.hasFailed?.()) throw new Error('an earlier statement has failed');
+      if (driver.hasFailed?.() || (this.plain && await this.guard.hasGivenUp())) {
+        throw new Error('an earlier statement has failed');
+      }
       if (xa && await leadsToMariadb(driver, (sql) => this.run(sql))) commit = asCompound(commit);
       for (const sql of commit) {
         sent = sql === commit.at(-1);

@@ -66,6 +66,10 @@ export function hasCondition(condition: Condition, phase: Phase, error: unknown)
 /** The session is in another transaction, or in a failed one. Phase FINISH has the codes for both. */
 export const isSessionBusy = (error: unknown): boolean => hasCondition('IN_TRANSACTION', 'FINISH', error);
 
+/** MariaDB and MySQL may have rolled back more than the statement. */
+export const mayEndTransaction = (error: unknown): boolean =>
+  hasCondition('BRANCH_ROLLED_BACK', 'STATEMENT', error) || hasCondition('LOCK_WAIT_EXPIRED', 'STATEMENT', error);
+
 /** The server is a standby or read-only. */
 export const isNotPrimary = (error: unknown): boolean => branchCauseOf('STATEMENT', error) === 'NOT_PRIMARY';
 

@@ -56,6 +56,8 @@ _READS = frozenset({"SELECT", "WITH", "VALUES", "TABLE", "SHOW", "EXPLAIN", "DES
                     "PRAGMA", "BEGIN", "SAVEPOINT", "RELEASE", "ROLLBACK"})
 _WRITING_FUNCTIONS = frozenset({"ASSENT_PUBLISH", "ASSENT_STEP", "PG_NOTIFY"})
 _WRITES = frozenset({"INTO", "UPDATE", "DELETE"})
+_CHANGE = re.compile(r"\s*(INSERT|UPDATE|DELETE)\s", re.I)
+_WRITING_WORD = re.compile(rf"\b({'|'.join(_WRITES | _WRITING_FUNCTIONS)})\b", re.I)
 _MAYBE_UNTRACKED = re.compile("NOTHING|LO_|AGAINST", re.I)
 
 
@@ -136,6 +138,11 @@ def is_plain(sql: str) -> bool:
     return ";" not in sql and _PLAIN.match(sql) is not None
 
 
+def is_plain_read(sql: str) -> bool:
+    """A quick test for one query that does not write. It may be false for others."""
+    return is_plain(sql) and not (_CHANGE.match(sql) or _WRITING_WORD.search(sql))
+
+
 def commands(sql: str, dialect: Dialect) -> List[Command]:
     """One entry for each statement of the text."""
     if is_plain(sql):
@@ -174,6 +181,8 @@ def why_not_serializable(sql: str, dialect: Dialect) -> Optional[str]:
 def may_write(sql: str, postgresql: bool, by_functions: bool = False) -> bool:
     """Whether the text changes rows or locks them for update. It does not see into functions, but
     `by_functions` counts those that are known to write."""
+    if _CHANGE.match(sql):  # The lexer would take long over a bulk insert.
+        return True
     writes = _WRITES | _WRITING_FUNCTIONS if by_functions else _WRITES
     return any(words[0] not in _READS or not writes.isdisjoint(words)
                for words in _statements(sql, POSTGRESQL if postgresql else mysql_dialect_of(sql)))

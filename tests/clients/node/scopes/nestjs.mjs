@@ -95,6 +95,21 @@ for (const testMode of [false, true]) {
   });
 }
 
+test('NestJS: an ordinary transaction continues after a lock timeout only if MariaDB has kept it', async (t) => {
+  const {bank_my: source} = await start(t);
+  await observe('bank_my', `CREATE PROCEDURE time_out(ends bool)
+    BEGIN IF ends THEN ROLLBACK; END IF; SIGNAL SQLSTATE 'HY000' SET MYSQL_ERRNO = 1205; END`);
+  t.after(() => observe('bank_my', 'DROP PROCEDURE time_out'));
+  const timeOut = (ends) => guarded.scope({bank_my: source}, ({bank_my}) => bank_my.query(`CALL time_out(${ends})`)
+    .catch(ignore));
+  const direct = (ends) => TransactionHost.getInstance('bank_my').tx.query(`CALL time_out(${ends})`).catch(ignore);
+  await assert.rejects(reserve(7, () => direct(true)));
+  await assert.rejects(reserve(7, () => direct(true).then(() => reserve(8)).catch(ignore)));
+  await assert.rejects(reserve(7, () => timeOut(true).catch(ignore)));
+  await reserve(1, () => direct(false).then(() => reserve(2)));
+  await assertKept('bank_my', [1, 2]);
+});
+
 for (const [create, isolationLevel] of
   [[withTypeorm, 'READ COMMITTED'], [withKnex, 'read committed'], [withPrisma, undefined]]) {
   test(`NestJS, ${create.name}: an ordinary transaction sends MariaDB the framework's statements`, async (t) => {

@@ -5,6 +5,7 @@ import threading
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing, contextmanager, suppress
 from tempfile import TemporaryDirectory
+from importlib import import_module
 from typing import Any, AsyncIterator, Callable, Dict, Generator, Iterator, List
 from unittest import mock
 
@@ -339,6 +340,21 @@ class InnerSessions(SafeguardsTest):
             write(session, Order(v="x"))
             self.assertRaisesRegex(assent.InvalidArgument, r"Session.begin\(\)", run, other, Order,
                                    "SELECT assent_publish('events', 'key', '{}')")
+
+    def test_statement_need_not_be_a_string(self) -> None:
+        with self.sessions().begin() as session:
+            connection = session.connection({"mapper": Order})
+            connection.exec_driver_sql(insert("a").encode())
+            composed = connection.dialect.loaded_dbapi.__name__ + ".sql"
+            connection.exec_driver_sql(import_module(composed).SQL(insert("b")).format())
+        self.assert_kept("a b", "")
+
+    def test_long_query_is_a_write_only_if_it_locks(self) -> None:
+        sessions, query = self.sessions(), f"SELECT 1 WHERE 1 IN ({'1, ' * 2000}1)"
+        with sessions() as session, sessions() as other:
+            write(session, Order(v="x"))
+            self.assertEqual(run(other, Order, query).scalar(), 1)
+            self.assertRaises(assent.InvalidArgument, run, other, Order, f"{query} FOR UPDATE")
 
     def test_lost_commit_is_reported(self) -> None:
         sessions = self.sessions()

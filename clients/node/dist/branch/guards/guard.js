@@ -42,6 +42,8 @@ class Guard {
     #stopped = false;
     #beginning = false;
     #dirty = false;
+    /** An error after which the server may have rolled back a plain transaction. */
+    #doubt;
     /** The unreleased borrowers that may have changed the session. */
     #checkouts = new Set();
     constructor(resource, state, session, makeRules) {
@@ -217,6 +219,8 @@ class Guard {
             await this.begin();
         if (call.refusal)
             throw this.#misuse(call.refusal);
+        if (this.#doubt)
+            await this.hasGivenUp();
         const screened = (0, screen_js_1.screen)(operation.sql, kind, this.session);
         if (typeof screened === 'string')
             throw this.#misuse(screened);
@@ -288,6 +292,8 @@ class Guard {
                     const failure = this.failure ?? (0, driver_errors_js_1.driverFailure)('a statement', error, this.#place);
                     if (!this.#survives(failure))
                         this.failure = failure;
+                    else if (this.session.plain && (0, driver_errors_js_1.mayEndTransaction)(error))
+                        this.#doubt = failure;
                     if ((0, driver_errors_js_1.isSessionBusy)(error))
                         this.#dirty = true;
                     this.lastFailure = failure;
@@ -310,6 +316,16 @@ class Guard {
                 interrupt(error);
             }
         });
+    }
+    /** Whether an error that the application has caught has ended the transaction. If so, that becomes the failure. */
+    async hasGivenUp() {
+        const doubt = this.#doubt;
+        this.#doubt = undefined;
+        // Only a transaction refuses this statement.
+        if (!doubt || await this.session.run('SET TRANSACTION READ WRITE').then(() => false, driver_errors_js_1.isSessionBusy))
+            return false;
+        this.failure ??= doubt;
+        return true;
     }
     /** MariaDB and MySQL undo only the statement, unless the error has ended the transaction or the session. */
     #survives({ cause, retryable, branchCause }) {

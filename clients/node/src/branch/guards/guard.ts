@@ -1,6 +1,6 @@
 // Runs the application's calls on one enlisted connection, one at a time, and records what prevents the commit.
 import type {Borrower, Operation, StatementKind} from '../../drivers/borrower.js';
-import {codeOf, driverFailure, isSessionBusy} from '../../drivers/driver-errors.js';
+import {codeOf, driverFailure, isSessionBusy, mayEndTransaction} from '../../drivers/driver-errors.js';
 import {AssentError, messageOf} from '../../values/errors.js';
 import {ignore} from '../../values/patch.js';
 import type {LocalCall} from '../../values/scope.js';
@@ -64,6 +64,8 @@ export class Guard {
   #stopped = false;
   #beginning = false;
   #dirty = false;
+  /** An error after which the server may have rolled back a plain transaction. */
+  #doubt: AssentError | undefined;
   /** The unreleased borrowers that may have changed the session. */
   readonly #checkouts = new Set<Borrower>();
 
@@ -235,6 +237,7 @@ export class Guard {
     // Only then is it known whether the transaction is serializable.
     if (this.session.native && !this.session.begun) await this.begin();
     if (call.refusal) throw this.#misuse(call.refusal);
+    if (this.#doubt) await this.hasGivenUp();
     const screened = screen(operation.sql, kind, this.session);
     if (typeof screened === 'string') throw this.#misuse(screened);
     if (!this.session.begun || this.#beginning) await this.begin();
@@ -295,6 +298,7 @@ export class Guard {
         if (error) {
           const failure = this.failure ?? driverFailure('a statement', error, this.#place);
           if (!this.#survives(failure)) this.failure = failure;
+          else if (this.session.plain && mayEndTransaction(error)) this.#doubt = failure;
           if (isSessionBusy(error)) this.#dirty = true;
           this.lastFailure = failure;
           this.#locals.noteWork(borrower);
@@ -314,6 +318,16 @@ export class Guard {
         interrupt(error);
       }
     });
+  }
+
+  /** Whether an error that the application has caught has ended the transaction. If so, that becomes the failure. */
+  async hasGivenUp(): Promise<boolean> {
+    const doubt = this.#doubt;
+    this.#doubt = undefined;
+    // Only a transaction refuses this statement.
+    if (!doubt || await this.session.run('SET TRANSACTION READ WRITE').then(() => false, isSessionBusy)) return false;
+    this.failure ??= doubt;
+    return true;
   }
 
   /** MariaDB and MySQL undo only the statement, unless the error has ended the transaction or the session. */

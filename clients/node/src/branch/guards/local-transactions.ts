@@ -13,6 +13,8 @@ export interface BranchSession {
   readonly begun: boolean;
   /** It is a member of a scope: a caught error has the effect that it has in the database. */
   readonly native: boolean;
+  /** MariaDB and MySQL: it runs without XA, so later statements succeed even if the server has rolled it back. */
+  readonly plain: boolean;
   /** It is left out of the global transaction, so it must not become writable. */
   readonly staysReadOnly: boolean;
   begin(): Promise<void>;

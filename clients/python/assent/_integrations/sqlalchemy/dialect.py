@@ -64,13 +64,14 @@ class ScopeDialect(_Base):  # type: ignore[misc]
              *parameters: Any) -> None:
         pooled = context and context.root_connection.connection
         membership = membership_of(pooled)
+        given, sql = sql, watch.text_of(sql, pooled)
         unit = running.unit() or running.starter()
         if unit is not None and not unit.shared.test_mode and not (
                 membership and membership.unit is unit):
             if not unit.shared.safeguards.on or usage.read(sql, self).writes:
                 raise watch.refuse_bypass(unit, self)
-        sql, text, used = watch.screen(self, pooled, sql)
-        run = functools.partial(execute, cursor, sql, *parameters, context)
+        replacement, text, used = watch.screen(self, pooled, sql)
+        run = functools.partial(execute, cursor, replacement or given, *parameters, context)
         if used is not None:
             run = functools.partial(used.run, text, run)
         if membership:

@@ -99,8 +99,13 @@ class Level(Enclosing):
     def has_changes(self) -> bool:
         """Whether it has written, or its commit would."""
         session = self.session()
-        return self.wrote or self.exposed or session is not None and bool(
-            session.new or session.deleted or any(map(session.is_modified, session.dirty)))
+        if self.wrote or self.exposed or session is None:
+            return self.wrote or self.exposed
+        try:
+            return bool(session.new or session.deleted or
+                        any(map(session.is_modified, session.dirty)))
+        except RuntimeError:  # Its own thread is changing these sets.
+            return True
 
     def inner_sessions(self) -> List["Level"]:
         """The unfinished levels of other Sessions inside this one, newest first."""

@@ -10,9 +10,11 @@ from ..._drivers.base import Driver, Status
 from ..._drivers.database_errors import Diagnosis, branch_failure
 from ..._drivers.detection import driver_of
 from ..._drivers.screening import Command, Verb
+from ..._generated.database_errors import Condition
 from ...errors import AtomicityViolated, InvalidArgument
 from ...outcome import BranchCause
 from .enclosing import next_serial
+from .member import Pooled
 from .nesting import Level, Nesting
 
 KEY = "assent.usages"  # In the `info` of a pooled connection.
@@ -45,6 +47,8 @@ def read(sql: str, dialect: Any, driver: Optional[Driver] = None) -> Text:
     else:
         lexer = screening.POSTGRESQL if postgresql else screening.mysql_dialect_of(sql)
     if len(sql) > _CACHED_LENGTH:
+        if screening.is_plain_read(sql):
+            return Text(False, ())
         return _read(sql, lexer, postgresql)
     return _read_cached(sql, lexer, postgresql)
 
@@ -119,11 +123,23 @@ class Usage:
     def _note_failure(self, text: Text, error: Exception) -> None:
         found = Diagnosis(error)
         # Without XA, the server would run the later statements in a new transaction.
-        if (self.nesting.without_xa and found.cause in _ROLLED_BACK or
+        if (self.nesting.without_xa and self._has_given_up(found) or
                 any(one.verb is Verb.ROLLBACK_TO for one in text.commands)):
             self.nesting.prevent(branch_failure(
                 resource_of(self.dialect), f"its transaction has failed: {error}", found.cause,
                 found.database_code))
+
+    def _has_given_up(self, found: Diagnosis) -> bool:
+        """Whether MariaDB or MySQL has rolled back more than the failed statement."""
+        if found.cause in _ROLLED_BACK:
+            return True
+        if not (found.has(Condition.BRANCH_ROLLED_BACK) or found.has(Condition.LOCK_WAIT_EXPIRED)):
+            return False
+        try:
+            Pooled(self.connection()).send("SET TRANSACTION READ WRITE")  # Fails in a transaction.
+        except Exception as error:
+            return not Diagnosis(error).has(Condition.IN_TRANSACTION)
+        return True
 
     def expect_end(self) -> None:
         """SQLAlchemy is about to end the transaction."""

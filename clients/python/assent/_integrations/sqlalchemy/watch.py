@@ -5,6 +5,7 @@ from weakref import WeakSet
 
 from sqlalchemy import event
 
+from ..._drivers.detection import driver_of
 from ..._transaction import running
 from ..._transaction.unit import Unit
 from ..._values.log import log
@@ -66,8 +67,17 @@ def before_rollback(pooled: Any) -> None:
         used.expect_end()
 
 
+def text_of(statement: Any, pooled: Any) -> str:
+    """exec_driver_sql passes on whatever the driver accepts, such as psycopg's Composed."""
+    if isinstance(statement, str):
+        return statement
+    if isinstance(statement, bytes):
+        return statement.decode("latin-1")
+    return driver_of(pooled.driver_connection).text(statement)
+
+
 def screen(dialect: Any, pooled: Any, sql: str) -> Tuple[str, Text, Optional[Usage]]:
-    """Raises if the statement is refused. Otherwise the first result is the text to run."""
+    """Raises if the statement is refused. The first result, if any, is to run in its place."""
     info = info_of(pooled)
     used = usage_of(info)
     text = usage.read(sql, dialect, used.driver if used else None)
@@ -81,7 +91,7 @@ def screen(dialect: Any, pooled: Any, sql: str) -> Tuple[str, Text, Optional[Usa
             used.note_write()
         elif plain := info.get(_PLAIN):
             bypass.check_plain_write(plain)
-    return sql, text, used
+    return "", text, used
 
 
 def _check_test_mode_block(dialect: Any, used: Optional[Usage]) -> None:
@@ -108,7 +118,8 @@ def _if_valid(function: Callable[[Any, Any], None]) -> Callable[[Any], None]:
 
 def _before_execute(connection: Any, _cursor: Any, sql: str, parameters: Any, _context: Any,
                     _many: bool) -> Tuple[str, Any]:
-    return screen(connection.dialect, connection.connection, sql)[0], parameters
+    pooled = connection.connection
+    return screen(connection.dialect, pooled, text_of(sql, pooled))[0] or sql, parameters
 
 
 def listen(engine: Any) -> None:

@@ -203,8 +203,16 @@ abstract sealed class BranchSql permits PostgresqlBranchSql, XaBranchSql {
     }
   }
 
-  /** Whether the open transaction can still commit after this error of a statement. */
-  final boolean survives(Throwable error) {
+  /**
+   * Whether the open transaction can still commit after this error of a statement. A plain one, in
+   * contrast to XA, would not fail later if a lock timeout has ended it.
+   */
+  final boolean survives(Throwable error, boolean plain) {
+    if (plain && DatabaseErrors.has(Condition.LOCK_WAIT_EXPIRED, Phase.STATEMENT, error)) {
+      Exception refusal = attempt("SET TRANSACTION READ WRITE");
+      return refusal != null
+          && DatabaseErrors.has(Condition.IN_TRANSACTION, Phase.STATEMENT, refusal);
+    }
     return error instanceof SQLException && !lease.driver().hasFailedTransaction()
         && !DatabaseErrors.has(Condition.BRANCH_ROLLED_BACK, Phase.STATEMENT, error)
         && (lease.driver().usesXa() || lease.driver().isPostgresql()

@@ -293,7 +293,7 @@ public final class OwnBranch {
     }
     AbortedException failure =
         DatabaseErrors.failure(resource, "a statement on its connection failed", cause, error);
-    if (cause != BranchCause.CONNECTION_LOST && sql.survives(error)) {
+    if (cause != BranchCause.CONNECTION_LOST && sql.survives(error, isPlain())) {
       guard.recordUndone(failure);
     } else {
       guard.record(failure);
