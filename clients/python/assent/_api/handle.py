@@ -73,10 +73,11 @@ def headers() -> Dict[str, str]:
 
 
 class Handle:
+    # Tells an integration of each on_commit callback, so that a savepoint can withdraw it.
+    _note_callback: Optional[Callable[[Callable[[], Any]], None]] = None
+
     def __init__(self, core: Unit) -> None:
         self._core = core
-        # Tells an integration of each on_commit callback, so that a savepoint can withdraw it.
-        self._note_callback: Optional[Callable[[Callable[[], Any]], None]] = None
 
     @property
     def gtrid(self) -> str:
