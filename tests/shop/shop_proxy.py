@@ -10,6 +10,7 @@ from typing import Any
 
 from assent_testkit.cluster import Cluster
 from assent_testkit.timeouts import HANG_TIMEOUT
+from assent_testkit.waiting import wait_until
 from shop_agent import OrdersAgent
 from shop_books import is_visible
 from shop_plan import KILLS, Order, Plan
@@ -99,19 +100,14 @@ class _Handler(BaseHTTPRequestHandler):
         """Forwards a request of the agent."""
         if operation in ("message", "confirm"):
             assert is_visible(self.server.cluster, order), f"{order.key}: early {operation}"
-        delayed = operation == "try" and order.claim("try_after_cancel")
-        if delayed:
+        if operation == "try" and order.claim("try_after_cancel"):
             self.server.delayed_tries.add(try_id)
             self.connection.shutdown(socket.SHUT_RDWR)
             assert order.cancelled.wait(5 * HANG_TIMEOUT), f"{order.key}: no cancel"
-        with closing(self.server.services["receivers"].connect()) as receivers:
-            receivers.request("POST", self.path, body, dict(self.headers))
-            response = receivers.getresponse()
-            status, content = response.status, response.read()
-        if delayed:
-            assert status == 409, f"{order.key}: a try after its cancel got {status}"
+            wait_until(f"{order.key}: the late try is answered", lambda: self._is_refused(body))
             order.injected.set()
             return
+        status, content = self._call_receivers(body)
         if status == 200:
             if operation == "cancel" and try_id in self.server.delayed_tries:
                 order.cancelled.set()
@@ -121,6 +117,21 @@ class _Handler(BaseHTTPRequestHandler):
             if order.claim(f"after_{operation}"):
                 self.server.interrupt(order)
         self._respond(status, content)
+
+    def _call_receivers(self, body: bytes) -> tuple[int, bytes]:
+        with closing(self.server.services["receivers"].connect()) as receivers:
+            receivers.request("POST", self.path, body, dict(self.headers))
+            response = receivers.getresponse()
+            return response.status, response.read()
+
+    def _is_refused(self, late_try: bytes) -> bool:
+        """False while the fault of another order restarts the receivers."""
+        try:
+            status, _ = self._call_receivers(late_try)
+        except (ConnectionError, TimeoutError, HTTPException):
+            return False
+        assert status == 409, f"a try after its cancel got {status}"
+        return True
 
     def _respond_and_kill(self, order: Order, content: bytes) -> None:
         """Kills as soon as PostgreSQL has a prepared branch, or this order has been answered."""
