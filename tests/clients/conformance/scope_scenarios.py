@@ -247,6 +247,15 @@ class OtherWriters(_Scope):
         self.app.fails("throw")
         self.assertEqual(self.rows(), "")
 
+    def test_write_of_a_function_that_bypasses_the_scope_is_not_kept(self) -> None:
+        body = "BEGIN INSERT INTO kept (id) VALUES ('b'); RETURN 1; END"
+        run(observer(self.resource), "CREATE OR REPLACE FUNCTION put_b() RETURNS int " + (
+            f"LANGUAGE plpgsql AS $${body}$$" if self.resource == PG else f"DETERMINISTIC {body}"))
+        self.begin()
+        self.attempt("bypass", resource=self.resource, sql="SELECT put_b()")
+        self.app.fails("throw")
+        self.assertEqual(self.rows(), "")
+
     def test_read_may_bypass_the_scope(self) -> None:
         self.begin()
         self.app.call("bypass", resource=self.resource, sql="SELECT 1")

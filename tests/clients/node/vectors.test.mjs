@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import {once} from 'node:events';
 import {readFileSync} from 'node:fs';
 import {test} from 'node:test';
-import {kindsIn, whyNotSerializable} from '../../../clients/node/dist/branch/guards/sql.js';
+import {kindsIn, mayWrite, whyNotSerializable} from '../../../clients/node/dist/branch/guards/sql.js';
 import {localTransaction} from '../../../clients/node/dist/branch/local-sql.js';
 import {driverFailure, hasCondition} from '../../../clients/node/dist/drivers/driver-errors.js';
 import {Client} from '../../../clients/node/dist/index.mjs';
@@ -51,6 +51,12 @@ test('SQL screening', () => {
       assert.deepEqual([kinds.filter((kind) => names.has(kind)), Boolean(whyNotSerializable(sql, syntax))],
         [control, untracked], sql);
     }
+  }
+});
+
+test('statements that may write', () => {
+  for (const {sql, dialect, may_write: expected} of vectors('may_write')) {
+    assert.equal(mayWrite(sql, dialect === 'postgresql'), expected, sql);
   }
 });
 
