@@ -43,7 +43,9 @@ final class BypassGuard {
     SQLException refusal = new SQLException("the connection comes from getConnection() of the "
         + "bean '" + bean + "', so this statement would not be part of " + Unit.current()
         + ": use JdbcClient, DataSourceUtils or TransactionAwareDataSourceProxy on the bean that "
-        + "has the resource, or run it with the propagation NOT_SUPPORTED", "25000");
+        + "has the resource, or run it with the propagation NOT_SUPPORTED. This also applies to a "
+        + "query that locks rows or calls a function that Assent does not know, even if the "
+        + "function only reads", "25000");
     Unit.current().state().fail(refusal);
     throw refusal;
   }

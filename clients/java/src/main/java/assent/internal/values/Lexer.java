@@ -135,7 +135,7 @@ final class Lexer {
     return at < sql.length() ? sql.charAt(at) : '\0';
   }
 
-  private static boolean isWordPart(int c) {
+  static boolean isWordPart(int c) {
     return c >= 0x80 || c == '_' || Character.isLetterOrDigit(c);
   }
 }

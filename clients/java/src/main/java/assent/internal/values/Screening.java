@@ -22,10 +22,27 @@ public final class Screening {
   private static final Pattern ROUTINE =
       Pattern.compile("CREATE (OR REPLACE )?(FUNCTION|PROCEDURE)\\b");
   private static final Pattern ESCAPE = Pattern.compile("''|\\\\.", Pattern.DOTALL);
-  private static final Set<String> READS =
-      Set.of("SELECT", "WITH", "VALUES", "TABLE", "SHOW", "EXPLAIN", "DESCRIBE", "DESC", "(");
-  private static final Set<String> WRITES =
-      Set.of("INSERT", "UPDATE", "DELETE", "MERGE", "REPLACE", "INTO", "CREATE", "EXECUTE");
+  private static final Set<String> READS = Set.of("SELECT", "WITH", "VALUES", "TABLE", "SHOW",
+      "EXPLAIN", "DESCRIBE", "DESC", "(", "SET", "RELEASE");
+  /** They write or lock, unless they name a function. */
+  private static final Set<String> WRITES = Set.of("INSERT", "UPDATE", "DELETE", "MERGE", "REPLACE",
+      "INTO", "CREATE", "EXECUTE", "LOCK");
+  /** Keywords that may precede a parenthesis, and built-in functions that change no data. */
+  private static final Set<String> PURE_CALLS = Set.of("""
+      SELECT FROM JOIN ON WHERE AND OR NOT IN ANY AS EXISTS WITH MATERIALIZED UNION INTERSECT EXCEPT
+      ALL DISTINCT LATERAL USING BY HAVING OVER FILTER GROUP CASE WHEN THEN ELSE LIKE ILIKE BETWEEN
+      LIMIT OFFSET VALUES ROW ARRAY MATCH AGAINST COUNT SUM MIN MAX AVG COALESCE CAST IF IFNULL
+      NULLIF GREATEST LEAST ABS ROUND FLOOR CEIL MOD LOWER UPPER LENGTH CHAR_LENGTH CHARACTER_LENGTH
+      TRIM SUBSTRING SUBSTR POSITION LOCATE REPLACE CONCAT CONCAT_WS CONVERT CHAR VARCHAR DECIMAL
+      NUMERIC NOW CURRENT_TIMESTAMP DATE DATE_TRUNC DATE_FORMAT TO_CHAR EXTRACT ROW_NUMBER RANK
+      DENSE_RANK UNNEST ARRAY_AGG STRING_AGG GROUP_CONCAT TO_JSON TO_JSONB ROW_TO_JSON
+      VERSION DATABASE SCHEMA USER CURRENT_USER CONNECTION_ID CURRENT_SCHEMA CURRENT_SCHEMAS
+      CURRENT_DATABASE CURRENT_SETTING SET_CONFIG PG_BACKEND_PID PG_IS_IN_RECOVERY
+      """.split("\\s+"));
+  private static final Pattern PURE_JSON_CALL = Pattern.compile(
+      "JSONB?_(AGG|ARRAY|ARRAYAGG|OBJECT|BUILD_ARRAY|BUILD_OBJECT|EXTRACT|UNQUOTE|CONTAINS)");
+  /** After these, a name with parentheses is a type, or an alias with its columns. */
+  private static final Set<String> BEFORE_ALIAS = Set.of("AS", "WITH", "RECURSIVE");
   private static final int NESTING_MAX = 8;
 
   /** FORBIDDEN is transaction control that has no equivalent in savepoints. */
@@ -49,30 +66,42 @@ public final class Screening {
   }
 
   /**
-   * Whether all its statements are queries, however the server treats backslashes. Of the functions
-   * that write, it knows only Assent's.
+   * Whether it has only transaction control, settings, and queries that take no lock and call only
+   * well-known functions, however the server treats backslashes.
    */
   public static boolean onlyReads(String sql, boolean mysql) {
     List<Boolean> reads = new ArrayList<>();
     for (Dialect dialect : Dialect.values()) {
       if (dialect.isMysql() == mysql) {
-        forEachStatement(sql, dialect, words -> reads.add(isRead(words)));
+        forEachStatement(sql, dialect, words -> reads.add(isRead(words, mysql)));
       }
     }
     return !reads.contains(false);
   }
 
-  private static boolean isRead(List<String> words) {
+  private static boolean isRead(List<String> words, boolean mysql) {
+    Kind kind = classify(words, mysql).kind();
+    if (kind != Kind.OTHER) {
+      return kind != Kind.FORBIDDEN;
+    }
     for (int i = 1; i < words.size() && !words.get(0).equals("SHOW"); i++) {
       String word = words.get(i);
+      String previous = words.get(i - 1);
       boolean call = i + 1 < words.size() && words.get(i + 1).equals("(");
-      boolean lock = word.equals("UPDATE") && Set.of("FOR", "KEY").contains(words.get(i - 1));
-      boolean function = call && (word.equals("INSERT") || word.equals("REPLACE"));
-      if (WRITES.contains(word) && !lock && !function || call && word.startsWith("ASSENT_")) {
+      if (call ? !isPureCall(previous, word) : WRITES.contains(word)) {
         return false;
       }
     }
-    return READS.contains(words.get(0));
+    return READS.contains(words.get(0)) && !has(words, "SET", "STATEMENT")
+        && !has(words, "FOR", "SHARE") && !has(words, "KEY", "SHARE")
+        && !has(words, "VALUE", "FOR"); // MariaDB's nextval.
+  }
+
+  private static boolean isPureCall(String previous, String token) {
+    char first = token.charAt(0);
+    boolean name = Lexer.isWordPart(first) || first == '"' || first == '`';
+    return !name || PURE_CALLS.contains(token) || PURE_JSON_CALL.matcher(token).matches()
+        || BEFORE_ALIAS.contains(previous);
   }
 
   /** MariaDB and MySQL: whether the findings depend on NO_BACKSLASH_ESCAPES. */

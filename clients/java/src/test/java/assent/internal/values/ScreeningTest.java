@@ -62,17 +62,35 @@ final class ScreeningTest {
     }
   }
 
+  record WriteVector(String dialect, String sql, boolean mayWrite) {}
+
+  static List<WriteVector> findsWhatMayWrite() throws IOException {
+    return Vectors.read("may_write.json", WriteVector[].class);
+  }
+
+  @ParameterizedTest
+  @MethodSource
+  void findsWhatMayWrite(WriteVector vector) {
+    assertEquals(vector.mayWrite(),
+        !Screening.onlyReads(vector.sql(), vector.dialect().equals("mysql")), vector.sql());
+  }
+
   @Test
   void whatIsNotKnownToBeAQueryIsAWrite() {
     for (boolean mysql : List.of(false, true)) {
       for (String read : List.of("/* DELETE */ select 'UPDATE'", "(SELECT 1) UNION (SELECT 2);",
-          "WITH a AS (SELECT replace(b, 'x', 'y') FROM t) SELECT * FROM a FOR NO KEY UPDATE",
-          "SHOW CREATE TABLE t")) {
+          "WITH a AS (SELECT replace(b, 'x', 'y') FROM t) SELECT * FROM a",
+          "SHOW CREATE TABLE t", "SELECT version(), current_schema(), set_config('a.b', ?, false)",
+          "select substring(a from ? for ?),cast(b as timestamp(6)) from t where (a,b) in ((?,?))",
+          "with recursive c (n) as (select 1) select n from c", "RELEASE SAVEPOINT a")) {
         assertTrue(Screening.onlyReads(read, mysql), read);
       }
       for (String write : List.of("SELECT 1; DELETE FROM t", "CALL p()", "{call p()}", "DROP t",
           "WITH a AS (UPDATE t SET b = 1 RETURNING b) SELECT 1", "SELECT 1 INTO t",
           "EXPLAIN ANALYZE INSERT INTO t VALUES (1)", "SELECT assent_publish('a', 'b')",
+          "SELECT 1 FROM t FOR SHARE", "SELECT 1 FROM t FOR KEY SHARE", "SET @a = put_b()",
+          "SELECT 1 FROM t FOR NO KEY UPDATE", "SELECT NEXT VALUE FOR s", "XA COMMIT 'a'",
+          "SET STATEMENT max_statement_time = 1 FOR DROP TABLE t", "{? = call put_b()}",
           "SELECT '\\'; DELETE FROM t -- '", "SELECT '\\''; DELETE FROM t -- '")) {
         assertFalse(Screening.onlyReads(write, mysql), write);
       }
