@@ -4,6 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import com.zaxxer.hikari.HikariDataSource;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.logging.Logger;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
@@ -99,6 +101,30 @@ final class ReplicasTest {
           () -> shop.transactional(() -> direct.update(DEBIT)));
     }
     assertEquals(99, server.amounts("shop_account").get(0));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"false, false", "false, true", "true, false"})
+  void withoutSafeguardsOnlyARouterUsesTheReplica(boolean router, boolean jpa) {
+    Servers.POSTGRESQL.reset();
+    List<String> warnings = new CopyOnWriteArrayList<>();
+    Logger log = Logger.getLogger("assent");
+    try (Shop shop = application(Servers.POSTGRESQL, router, jpa).set("assent.safeguards", false)
+        .set("assent.excluded-data-sources", "writer,replica")
+        .set("logging.level.assent", "warn").start()) {
+      log.setFilter(entry -> warnings.add(entry.getMessage()));
+      for (int i = 0; i < 2; i++) {
+        shop.transactional(one -> one.setReadOnly(true), () -> {
+          assertEquals(List.of(router ? 0 : 1, 0), borrowed(shop));
+          shop.orders.execute("SELECT 1");
+          assertEquals(router ? List.of(0, 1) : List.of(1, 0), borrowed(shop));
+        });
+      }
+    } finally {
+      log.setFilter(null);
+    }
+    assertEquals(router ? 0 : 1,
+        warnings.stream().filter(text -> text.contains("assent.safeguards")).count());
   }
 
   @Test

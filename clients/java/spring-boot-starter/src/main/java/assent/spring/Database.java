@@ -9,6 +9,7 @@ import java.sql.SQLException;
 import javax.sql.DataSource;
 import org.springframework.core.InfrastructureProxy;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
+import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
 
 /**
  * A DataSource bean that is an Assent resource. This view of it is given to Hibernate, and Spring
@@ -18,6 +19,7 @@ final class Database extends DelegatingDataSource implements InfrastructureProxy
   private final Cluster cluster;
   private final ConnectionSource source;
   private final boolean lazy;
+  private final boolean routes;
   private volatile Boolean autoCommit; // Of the pool's connections, once one has been borrowed.
 
   Database(Cluster cluster, String resource, DataSource pool) {
@@ -26,11 +28,14 @@ final class Database extends DelegatingDataSource implements InfrastructureProxy
     this.source = new ConnectionSource(Checks.text("resource", resource, 1, 64), pool,
         cluster.isInTestMode());
     this.lazy = DataSources.isLazy(pool);
+    // In 0.4.0 a lazy proxy always led to its primary, and a router behind it was refused.
+    this.routes = lazy && (cluster.safeguards().areOn()
+        || DataSources.withTargets(pool).anyMatch(AbstractRoutingDataSource.class::isInstance));
   }
 
   /** Whether it may choose a replica, by the state of the transaction at its first statement. */
-  boolean isLazy() {
-    return lazy;
+  boolean routes() {
+    return routes;
   }
 
   String resource() {
@@ -49,8 +54,11 @@ final class Database extends DelegatingDataSource implements InfrastructureProxy
   }
 
   ConnectionHandle borrow(boolean readOnly) throws SQLException {
+    // Spring does not reveal whether the proxy has a read-only data source.
+    boolean forReading = readOnly && lazy && (routes || cluster.safeguards().apply("Read-only "
+        + "transactions use the primary, even if a LazyConnectionDataSourceProxy has a replica"));
     ConnectionHandle handle =
-        BypassGuard.exempt(() -> ConnectionHandle.borrow(cluster, source, lazy && readOnly));
+        BypassGuard.exempt(() -> ConnectionHandle.borrow(cluster, source, forReading));
     if (autoCommit == null) {
       try {
         autoCommit = handle.connection().getAutoCommit();

@@ -100,7 +100,7 @@ final class SpringTransaction {
 
   /** With one database, Spring's own managers report an outage before the method runs. */
   void connectIfAlone() throws SQLException {
-    if (connections.size() == 1 && !connections.get(0).database().isLazy()) {
+    if (connections.size() == 1 && !connections.get(0).database().routes()) {
       connections.get(0).target();
     }
   }
