@@ -8,6 +8,7 @@ import (
 
 	"assent.example/assent.git/clients/go/internal/branch/outside"
 	"assent.example/assent.git/clients/go/internal/branch/own"
+	"assent.example/assent.git/clients/go/internal/branch/sqltext"
 	"assent.example/assent.git/clients/go/internal/drivers"
 	"assent.example/assent.git/clients/go/internal/values"
 )
@@ -16,6 +17,8 @@ import (
 // transaction of that call's context or to a connection of the pool, until database/sql puts it back.
 type conn struct {
 	*connector
+	dialects []sqltext.Dialect // Those that the server may have.
+
 	session  session   // Nil while it is not bound.
 	host     own.Host  // The transaction of session, if any.
 	pinned   *sql.Conn // The pool's connection, if any.
@@ -59,7 +62,7 @@ func (c *conn) bypasses(ctx context.Context) bool {
 // admit precedes the execution of a statement.
 func (c *conn) admit(ctx context.Context, query string) error {
 	if c.bypasses(ctx) {
-		return outside.Admit(ctx, c.source.Resource, query)
+		return outside.Admit(ctx, c.source.Resource, c.dialects, query)
 	}
 	return nil
 }

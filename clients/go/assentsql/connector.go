@@ -4,9 +4,12 @@ import (
 	"context"
 	"database/sql"
 	"database/sql/driver"
+	"reflect"
+	"strings"
 	"sync"
 
 	"assent.example/assent.git/clients/go/internal/branch/own"
+	"assent.example/assent.git/clients/go/internal/branch/sqltext"
 	"assent.example/assent.git/clients/go/internal/values"
 )
 
@@ -51,10 +54,25 @@ func (c *connector) Connect(context.Context) (driver.Conn, error) {
 	if c.pool == nil {
 		return nil, values.Invalid("%s: the pool is nil", c.source.Resource)
 	}
-	return &conn{connector: c}, nil
+	return &conn{connector: c, dialects: dialectsOf(c.Driver())}, nil
 }
 
 func (c *connector) Driver() driver.Driver { return c.pool.Driver() }
+
+// dialectsOf returns both dialects for a wrapper or an unknown driver.
+func dialectsOf(d driver.Driver) []sqltext.Dialect {
+	var path string
+	if value := reflect.Indirect(reflect.ValueOf(d)); value.IsValid() {
+		path = value.Type().PkgPath()
+	}
+	switch {
+	case path == "github.com/lib/pq", strings.HasPrefix(path, "github.com/jackc/pgx/"):
+		return []sqltext.Dialect{sqltext.PostgreSQL}
+	case path == "github.com/go-sql-driver/mysql":
+		return []sqltext.Dialect{sqltext.MySQL}
+	}
+	return []sqltext.Dialect{sqltext.PostgreSQL, sqltext.MySQL}
+}
 
 func (c *connector) Close() error {
 	if c.pool == nil {

@@ -76,6 +76,22 @@ func TestScopePoolsDemandAContextForWrites(t *testing.T) {
 	must(t, db.exec(ctx, f.insert("a")))
 }
 
+func TestScopePoolsDemandAContextForUnknownFunctions(t *testing.T) {
+	useSafeguards(t)
+	f := newPoolFixture(t)
+	const unknown, quoted = "SELECT ascii('a')", "SELECT $$ f() $$"
+	says(t, errorOf(f.db.Exec(ctx, unknown)), "if that function only reads")
+	must(t, errorOf(f.db.Exec(assent.WithoutTransaction(ctx), unknown)))
+	must(t, errorOf(f.db.Exec(ctx, quoted)))
+	for driver, read := range map[string]string{"pgx/v5": quoted, "postgres": quoted, "mysql": "SELECT 1 # f()"} {
+		db := connect(t, driver)
+		says(t, db.exec(ctx, unknown), "if that function only reads")
+		must(t, db.exec(assent.WithoutTransaction(ctx), unknown))
+		must(t, inTx(ctx, db.DB, &sql.TxOptions{ReadOnly: true}, func(tx *sql.Tx) error { return errorOf(tx.Exec(unknown)) }))
+		must(t, db.exec(ctx, read))
+	}
+}
+
 type serverStream struct{ grpc.ServerStream }
 
 func (serverStream) Context() context.Context { return ctx }

@@ -9,8 +9,12 @@ import (
 	"assent.example/assent.git/clients/go/internal/values"
 )
 
-const lostContext values.Hazard = "a pool of OpenDB or OpenPool has run a write or begun a transaction outside a " +
-	"running Assent transaction; if it had lost that transaction's context, it has committed independently"
+const lostContext values.Hazard = "a pool of OpenDB or OpenPool has run a statement that may write, or begun a " +
+	"transaction, outside a running Assent transaction; if it had lost that transaction's context, it has " +
+	"committed independently"
+
+const readingFunctions = ". A query counts as a write if it locks rows or calls a function that Assent does not " +
+	"know: if that function only reads, use assent.WithoutTransaction(ctx) or a read-only transaction"
 
 // Client is what the guard knows about an assent.Client.
 type Client struct {
@@ -69,11 +73,11 @@ func demanded() bool {
 	return refuses
 }
 
-// Admit decides on statements whose context carries no transaction.
-func Admit(ctx context.Context, resource string, texts ...string) error {
+// Admit decides on statements whose context carries no transaction. The server has one of the dialects.
+func Admit(ctx context.Context, resource string, dialects []sqltext.Dialect, texts ...string) error {
 	return admit(ctx, resource, func() bool {
 		for _, text := range texts {
-			if !sqltext.IsRead(text) {
+			if sqltext.MayWrite(text, dialects...) {
 				return true
 			}
 		}
@@ -115,9 +119,9 @@ func admit(ctx context.Context, resource string, writes func() bool) error {
 	case m != unmarked:
 		return values.Invalid("%s: this write or transaction has the request's context while a scope of that request is "+
 			"open: pass the context that the scope's function receives, or assent.WithoutTransaction(ctx) to commit "+
-			"independently", resource)
+			"independently"+readingFunctions, resource)
 	}
 	return values.Invalid("%s: with safeguards, a write or transaction needs the context of a scope, or "+
 		"assent.WithoutTransaction(ctx) to commit independently: use the methods that take a context, WithContext in "+
-		"GORM, and ContextWithFallback in gin", resource)
+		"GORM, and ContextWithFallback in gin"+readingFunctions, resource)
 }

@@ -2,20 +2,20 @@ package sqltext
 
 import "strings"
 
-// IsRead reports whether a text only reads, on any server that would accept it. A locking read does not count.
-// It cannot see what the application's own functions do.
-func IsRead(sql string) bool {
+// MayWrite is false only for settings, the end of a transaction, and queries that take no lock and call only
+// well-known functions. It considers each of the dialects that would accept the text.
+func MayWrite(sql string, dialects ...Dialect) bool {
 	accepted := false
-	for _, dialect := range []Dialect{PostgreSQL, MySQL} {
+	for _, dialect := range dialects {
 		likely, other := readings(sql, dialect)
-		if likely.inAnotherDialect() {
+		if len(dialects) > 1 && likely.inAnotherDialect() {
 			continue
 		}
-		if accepted = true; !likely.onlyReads() || !other.onlyReads() {
-			return false
+		if accepted = true; likely.mayWrite() || other.mayWrite() {
+			return true
 		}
 	}
-	return accepted
+	return !accepted
 }
 
 // inAnotherDialect recognizes a leading comment or a quote that this dialect rejects before it runs anything.
@@ -33,25 +33,41 @@ func (r reading) inAnotherDialect() bool {
 	return false
 }
 
-func (r reading) onlyReads() bool {
+func (r reading) mayWrite() bool {
 	for _, words := range r.statements {
 		for len(words) > 1 && words[0] == "(" {
 			words = words[1:]
 		}
 		switch words[0] {
-		case "SELECT", "WITH", "VALUES", "TABLE", "SHOW", "EXPLAIN", "DESCRIBE", "DESC":
+		case "SELECT", "WITH", "VALUES", "TABLE", "SHOW", "EXPLAIN", "DESCRIBE", "DESC", "SET":
+		case "COMMIT", "ROLLBACK":
+			if len(words) > 2 { // As in COMMIT PREPARED 'gid'.
+				return true
+			}
 		default:
-			return false
+			return true
 		}
-		for _, word := range words {
-			switch word {
-			case "INSERT", "UPDATE", "DELETE", "MERGE", "INTO", "ANALYZE", "ANALYSE", "ASSENT_PUBLISH", "ASSENT_STEP",
-				"SETVAL", "PG_NOTIFY", "LO_CREATE", "LO_FROM_BYTEA", "LO_PUT", "LO_UNLINK":
-				return false
+		for i := 1; i < len(words); i++ {
+			if writingWords[words[i]] || writingPairs[[2]string{words[i-1], words[i]}] ||
+				words[i] == "(" && endsWithUnknownFunction(words[:i]) {
+				return true
 			}
 		}
 	}
-	return true
+	return false
+}
+
+// endsWithUnknownFunction takes the tokens before an opening parenthesis.
+func endsWithUnknownFunction(words []string) bool {
+	last := len(words) - 1
+	if name := words[last]; harmlessCalls[name] || !isWordByte(name[0]) && !strings.Contains("\"`'$", name[:1]) {
+		return false
+	}
+	if last > 1 && words[last-1] == ":" && words[last-2] == ":" { // A type.
+		return false
+	}
+	// After these words, the name is that of a type, or of a table with a list of columns.
+	return last == 0 || words[last-1] != "AS" && words[last-1] != "WITH" && words[last-1] != "RECURSIVE"
 }
 
 // LocksForUpdate reports whether a text has the clause FOR UPDATE or FOR NO KEY UPDATE.
