@@ -55,26 +55,60 @@ func TestScopeTxUndoesOnlyItsOwnStatements(t *testing.T) {
 	})
 }
 
-func TestScopeTxLeavesTheApplicationsSavepoints(t *testing.T) {
+func TestScopeConfinesASavepointToItsTx(t *testing.T) {
 	useSafeguards(t)
 	forEachLocalDriver(t, func(t *testing.T, f localFixture) {
 		must(t, f.scope(func(ctx context.Context) error {
-			must(t, f.db.execInTx(ctx, f.insert("b"), "SAVEPOINT s"))
-			must(t, f.db.execInTx(ctx, f.insert("x")))
-			must(t, f.db.execInTx(ctx, "ROLLBACK TO SAVEPOINT s"))
+			must(t, f.db.execInTx(ctx, f.insert("b"), "SAVEPOINT s", f.insert("x"), "ROLLBACK TO SAVEPOINT s"))
 			must(t, f.db.execInTx(ctx, f.insert("c")))
-			must(t, f.db.exec(ctx, "RELEASE SAVEPOINT s"))
 			f.db.undone(ctx, nil, f.insert("x"))
 			return nil
 		}))
 		f.keeps("abc")
 
-		aborted(t, f.scope(func(ctx context.Context) error { // The savepoint of the sql.Tx is gone.
-			must(t, f.db.exec(ctx, "SAVEPOINT s"))
-			f.db.undone(ctx, nil, "ROLLBACK TO SAVEPOINT s", f.insert("x"))
+		for _, query := range []string{"SAVEPOINT s", "ROLLBACK TO SAVEPOINT s"} {
+			aborted(t, f.scope(func(ctx context.Context) error {
+				must(t, f.db.execInTx(ctx, "SAVEPOINT s"))
+				says(t, f.db.exec(ctx, query), "nested Scope")
+				return nil
+			}))
+		}
+		aborted(t, f.scope(func(ctx context.Context) error {
+			must(t, f.db.execInTx(ctx, "SAVEPOINT s"))
+			must(t, f.db.exec(ctx, f.insert("b")))
+			says(t, f.db.execInTx(ctx, "ROLLBACK TO SAVEPOINT s"), "undone other statements")
 			return nil
 		}))
 		f.keeps("")
+	})
+}
+
+// An ORM nests with savepoints there, where production would begin a sql.Tx.
+func TestScopeAllowsASavepointInTheTxOfATest(t *testing.T) {
+	useSafeguards(t)
+	forEachLocalDriver(t, func(t *testing.T, f localFixture) {
+		must(t, inTx(assent.WithoutTransaction(ctx), f.db.DB, nil, func(tx *sql.Tx) error {
+			return testModeClient(t).Scope(ctx, func(ctx context.Context) error {
+				for _, query := range []string{f.insert("a"), "SAVEPOINT s", f.insert("x"), "ROLLBACK TO SAVEPOINT s"} {
+					must(t, errorOf(tx.ExecContext(ctx, query)))
+				}
+				return nil
+			})
+		}))
+		f.keeps("a")
+	})
+}
+
+// Without safeguards, as in 0.4.0.
+func TestScopeAllowsASavepointOutsideATx(t *testing.T) {
+	forEachLocalDriver(t, func(t *testing.T, f localFixture) {
+		must(t, f.scope(func(ctx context.Context) error {
+			for _, query := range []string{"SAVEPOINT s", f.insert("x"), "ROLLBACK TO SAVEPOINT s"} {
+				must(t, f.db.exec(ctx, query))
+			}
+			return nil
+		}))
+		f.keeps("a")
 	})
 }
 

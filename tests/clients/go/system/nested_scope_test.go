@@ -132,6 +132,12 @@ func TestScopeAbortsAfterARollbackAcrossACall(t *testing.T) {
 				return nil
 			})
 		},
+		"handle": func(ctx context.Context, work func(context.Context)) {
+			assentsql.New(pg, db.pool).In(assent.FromContext(ctx)).Savepoint(ctx, func() error {
+				work(ctx)
+				return errBody
+			})
+		},
 		"pgx.Tx": func(ctx context.Context, work func(context.Context)) {
 			pgx.BeginFunc(ctx, f.db, func(pgx.Tx) error {
 				work(ctx)

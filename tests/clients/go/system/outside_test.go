@@ -190,6 +190,7 @@ func TestScopeWarnsOnceWithoutSafeguards(t *testing.T) {
 		"rollback of a sql.Tx": inScope(func(ctx context.Context) { db.undone(ctx, nil) }),
 		"nested Scope":         inScope(func(ctx context.Context) { client.Scope(ctx, func(context.Context) error { return errBody }) }),
 		"plain sql.Tx":         func() { db.undone(ctx, inScope(func(context.Context) {})) },
+		"savepoint was used":   inScope(func(ctx context.Context) { must(t, db.exec(ctx, "SAVEPOINT s")) }),
 		"rollback to a savepoint": inScope(func(ctx context.Context) {
 			must(t, inTx(ctx, db.DB, nil, func(tx *sql.Tx) error {
 				must(t, errorOf(tx.Exec("SAVEPOINT s")))

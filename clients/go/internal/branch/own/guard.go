@@ -188,7 +188,7 @@ func (c *Call) End(err error) error {
 		}
 	}
 	var origin savepoint
-	if len(c.commands) > 0 && c.tx != nil {
+	if len(c.commands) > 0 {
 		origin = savepoint{tx: c.tx, at: len(b.history.authors), since: b.settings.Nesting.checkpoint(c.tx)}
 	}
 	b.guard.track(c.commands, err == nil, origin)

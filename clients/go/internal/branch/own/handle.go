@@ -88,7 +88,10 @@ func (h Handle) Enter(ctx context.Context, texts ...string) (*Call, error) {
 	b, by := call.branch, h.author(ctx, call.branch.settings.Nesting)
 	scopes, err := b.settings.Nesting.record(by, b, h)
 	if err == nil && h.tx != nil {
-		err = b.admitInTx(h.tx, texts, call.commands)
+		err = b.admitInTx(h.tx, texts)
+	}
+	if err == nil {
+		err = b.checkSavepoints(h, call.commands)
 	}
 	if err != nil {
 		return nil, call.op.End(err)

@@ -160,7 +160,7 @@ func (tx *Tx) whyNoUndo(cancelled bool) error {
 }
 
 // admitInTx refuses a statement that would not have the effect that it has in a transaction with its own session.
-func (b *Branch) admitInTx(tx *Tx, texts []string, commands []sqltext.Command) error {
+func (b *Branch) admitInTx(tx *Tx, texts []string) error {
 	for _, text := range texts {
 		if m := &b.member; b.settings.Safeguards.On() && m.locker != tx && sqltext.LocksForUpdate(text, b.dialect()) {
 			if m.locker != nil && !m.locker.over() {
@@ -170,7 +170,7 @@ func (b *Branch) admitInTx(tx *Tx, texts []string, commands []sqltext.Command) e
 			m.locker = tx
 		}
 	}
-	return b.checkRollbacks(tx, commands)
+	return nil
 }
 
 // end returns why the whole transaction can't commit, if it can't. If that no longer accepts calls, it has not

@@ -116,9 +116,13 @@ func (n *Nesting) record(by author, branch *Branch, handle Handle) ([]*Scope, er
 	return scopes, nil
 }
 
+// checkpoint takes a nil tx for a savepoint outside a Tx, which only calls make irreversible.
 func (n *Nesting) checkpoint(tx *Tx) checkpoint {
 	n.mu.Lock()
 	defer n.mu.Unlock()
+	if tx == nil {
+		return checkpoint{calls: n.calls}
+	}
 	return checkpoint{n.calls, n.scopes - tx.scopes}
 }
 
@@ -126,7 +130,7 @@ func (n *Nesting) checkpoint(tx *Tx) checkpoint {
 func (n *Nesting) whyIrreversible(tx *Tx, since checkpoint) error {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if since.scopes != n.scopes-tx.scopes {
+	if tx != nil && since.scopes != n.scopes-tx.scopes {
 		return errSplitScope
 	}
 	return n.whyRemote(since.calls)

@@ -5,9 +5,9 @@ import "assent.example/assent.git/clients/go/internal/branch/sqltext"
 // savepoint is one that exists in the session.
 type savepoint struct {
 	name     string
-	internal bool // It belongs to undo points. The other fields are for those that the application sets in a Tx.
-	tx       *Tx
-	at       int // As in undoPoint.
+	internal bool // It belongs to undo points. The other fields are for those that the application sets.
+	tx       *Tx  // Nil outside a Tx.
+	at       int  // As in undoPoint.
 	since    checkpoint
 }
 

@@ -21,6 +21,9 @@ var errSharedRollback = fmt.Errorf("%w, because it would have undone other state
 const inexactRollback values.Hazard = "a rollback to a savepoint has undone the statements of others, or has left " +
 	"the work of a called service or an agent in place"
 
+const bareSavepoint values.Hazard = "a savepoint was used outside a sql.Tx or pgx.Tx, where a rollback also undoes " +
+	"the statements of other goroutines"
+
 // unit is a *Tx or a *Scope.
 type unit interface {
 	owns(author) bool
@@ -170,29 +173,36 @@ func (b *Branch) undo(ctx context.Context, owner unit) error {
 	return nil
 }
 
-// checkRollbacks applies the conditions of undo to the savepoints that tx has set in SQL text, as ORMs do.
-func (b *Branch) checkRollbacks(tx *Tx, commands []sqltext.Command) error {
+// checkSavepoints applies the conditions of undo to savepoints in SQL text, which ORMs and Handle.Savepoint send.
+func (b *Branch) checkSavepoints(h Handle, commands []sqltext.Command) error {
 	for _, command := range commands {
-		if command.Verb != sqltext.RollbackTo || tx.readOnly {
-			continue
-		}
-		if err := b.whyInexact(tx, b.guard.stack.find(command.Name)); err != nil && tx.undoable {
-			return err
-		} else if err != nil {
-			b.settings.Safeguards.Warn(inexactRollback)
+		// Without a Tx, the statements of goroutines that share a context can't be told apart.
+		if h.tx == nil && h.tolerant && !h.source.InTestTransaction {
+			if b.settings.Safeguards.Apply(bareSavepoint) {
+				return values.Invalid("%s: a savepoint outside a transaction could undo the statements of other "+
+					"goroutines: run it in a sql.Tx or pgx.Tx, or use a nested Scope", b.Source.Resource)
+			}
+		} else if command.Verb == sqltext.RollbackTo && (h.tx == nil || !h.tx.readOnly) {
+			err := b.whyInexact(h.tx, b.guard.stack.find(command.Name))
+			if err != nil && (h.tx != nil && h.tx.undoable || b.settings.Safeguards.Apply(inexactRollback)) {
+				return err
+			}
 		}
 	}
 	return nil
 }
 
+// whyInexact takes a nil tx for the handle of a whole branch.
 func (b *Branch) whyInexact(tx *Tx, target *savepoint) error {
-	switch own := target != nil && target.tx == tx; {
-	case own && b.history.shared(target.at, tx), !own && b.member.overlapped: // Another Tx may have removed or hidden it.
+	switch {
+	case target == nil && b.member.overlapped: // Another Tx may have removed it.
 		return errSharedRollback
-	case own:
-		return b.settings.Nesting.whyIrreversible(tx, target.since)
+	case target == nil:
+		return nil
+	case target.tx != tx, tx != nil && b.history.shared(target.at, tx):
+		return errSharedRollback
 	}
-	return nil
+	return b.settings.Nesting.whyIrreversible(tx, target.since)
 }
 
 // needsNewTransaction reports a failure that would recur with the branch's snapshot, locks or server.

@@ -36,6 +36,7 @@ type driver struct {
 	own       map[string]connection
 	tx        *assent.Tx // Of the running body.
 	task      querier
+	inner     map[*sql.DB]*sql.Tx // Has the scenario's savepoint.
 	lock      *assent.Lock
 	lastError error
 }

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"strings"
 
 	"assent.example/assent.git/clients/go/assent"
 	"assent.example/assent.git/clients/go/assenthttp"
@@ -29,7 +30,7 @@ func (d *driver) runWithScopes(c command) (any, error) {
 		result, err := d.client.JoinResult(d.ctx, c.Context, d.joinedScope, append(d.options(c), assent.Fingerprint(c.Fingerprint))...)
 		return string(result), err
 	case "query":
-		return firstField(inContext{d.ctx, db}, c.SQL, c.Parameters...)
+		return d.queryInScope(db, c)
 	case "bypass":
 		return firstField(db, c.SQL)
 	case "outside":
@@ -57,6 +58,25 @@ func (d *driver) runWithScopes(c command) (any, error) {
 		return nil, d.privateBody(nil)
 	}
 	return d.run(c)
+}
+
+// queryInScope runs the statements from a savepoint to its rollback in a sql.Tx, as safeguards require.
+func (d *driver) queryInScope(db *sql.DB, c command) (value any, err error) {
+	if strings.HasPrefix(c.SQL, "SAVEPOINT ") {
+		d.inner = map[*sql.DB]*sql.Tx{}
+		if d.inner[db], err = db.BeginTx(d.ctx, nil); err != nil {
+			return nil, err
+		}
+	}
+	tx := d.inner[db]
+	if tx == nil {
+		return firstField(inContext{d.ctx, db}, c.SQL, c.Parameters...)
+	}
+	if value, err = firstField(tx, c.SQL, c.Parameters...); strings.HasPrefix(c.SQL, "ROLLBACK TO ") {
+		delete(d.inner, db)
+		err = errors.Join(err, tx.Commit())
+	}
+	return value, err
 }
 
 // header obtains the header of a scope as an application does, by a request through the transport.
