@@ -2,8 +2,8 @@ package sqltext
 
 import "strings"
 
-// MayWrite is false only for settings, the end of a transaction, and queries that take no lock and call only
-// well-known functions. It considers each of the dialects that would accept the text.
+// MayWrite is false only for queries that take no lock and call only well-known functions. It considers each of the
+// dialects that would accept the text.
 func MayWrite(sql string, dialects ...Dialect) bool {
 	accepted := false
 	for _, dialect := range dialects {
@@ -39,11 +39,7 @@ func (r reading) mayWrite() bool {
 			words = words[1:]
 		}
 		switch words[0] {
-		case "SELECT", "WITH", "VALUES", "TABLE", "SHOW", "EXPLAIN", "DESCRIBE", "DESC", "SET":
-		case "COMMIT", "ROLLBACK":
-			if len(words) > 2 { // As in COMMIT PREPARED 'gid'.
-				return true
-			}
+		case "SELECT", "WITH", "VALUES", "TABLE", "SHOW", "EXPLAIN", "DESCRIBE", "DESC":
 		default:
 			return true
 		}

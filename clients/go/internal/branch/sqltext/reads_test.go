@@ -30,7 +30,7 @@ func TestMayWriteInEitherDialect(t *testing.T) {
 			`WITH "_data" ("id") AS (VALUES (1::numeric(3), 'a'::bit(1))) SELECT * FROM unnest($1) AS u(n)`,
 			"SELECT substring(a FROM 1 FOR 2) FROM t USE INDEX (i) WHERE (a, b) > (1, 2) ORDER BY RAND()"},
 		true: {"INSERT INTO t VALUES (1) RETURNING 1", "WITH a AS (DELETE FROM t RETURNING 1) SELECT 1", "SELECT 1; DROP TABLE t",
-			"SELECT 1 INTO t", "SELECT 1 FROM t FOR UPDATE", "CALL p()", "SET @x = f()", "EXPLAIN ANALYZE EXECUTE p", "name",
+			"SELECT 1 INTO t", "SELECT 1 FROM t FOR UPDATE", "CALL p()", "SET x = 1", "EXPLAIN ANALYZE EXECUTE p", "name",
 			"SELECT pg_notify('a', 'b')", "/*! DELETE FROM t */", "SELECT 1 # 2; DELETE FROM t", "--comment\nDELETE FROM t",
 			`SELECT '\'; DELETE FROM t; -- '`, "#\nDELETE FROM `t`", "SELECT public.assent_publish($1, $2, $3)",
 			"select assent_step($1, $2, 'message')", "SELECT 1 # f()", "SELECT * FROM f() AS (a int)", "VALUES (f())",

@@ -7,7 +7,6 @@ var (
 	writingWords = setOf("INSERT UPDATE DELETE MERGE INTO ANALYZE ANALYSE")
 	writingPairs = map[[2]string]bool{
 		{"FOR", "SHARE"}: true, {"FOR", "KEY"}: true, {"LOCK", "IN"}: true, {"VALUE", "FOR"}: true,
-		{"SET", "STATEMENT"}: true, {"SET", "PASSWORD"}: true, {"SET", "DEFAULT"}: true,
 	}
 )
 

@@ -63,7 +63,7 @@ const PURE_CALL = `${HARMLESS_CALL}|WITH|MATERIALIZED|UNION|INTERSECT|EXCEPT|ALL
     'JSONB?_(?:AGG|ARRAY|ARRAYAGG|OBJECT|BUILD_ARRAY|BUILD_OBJECT|EXTRACT|UNQUOTE|CONTAINS)';
 const MAY_WRITE = new RegExp(String.raw ` (?:FOR|INTO|LOCK|INSERT|UPDATE|DELETE|MERGE) | (?!(?:${PURE_CALL}) )${lexer_js_1.WORD} \(`);
 /** False only for transaction control, settings, and queries that take no lock and call only well-known functions. */
-const mayWrite = (sql, postgres) => (0, lexer_js_1.normalize)(sql, (0, exports.defaultSyntax)(postgres)).some((statement) => /^(\( )*(SELECT|SHOW|WITH)\b/.test(statement) ?
+const mayWrite = (sql, postgres) => (0, lexer_js_1.normalize)(sql, (0, exports.defaultSyntax)(postgres)).some((statement) => /^(\( )*(SELECT|SHOW|WITH)\b|^SET @/.test(statement) ?
     MAY_WRITE.test(statement) : ['write', 'forbidden'].includes(kindOf(statement, postgres)));
 exports.mayWrite = mayWrite;
 const POSTGRES_UNTRACKED = [

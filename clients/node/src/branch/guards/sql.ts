@@ -60,7 +60,7 @@ const MAY_WRITE =
 
 /** False only for transaction control, settings, and queries that take no lock and call only well-known functions. */
 export const mayWrite = (sql: string, postgres: boolean): boolean =>
-  normalize(sql, defaultSyntax(postgres)).some((statement) => /^(\( )*(SELECT|SHOW|WITH)\b/.test(statement) ?
+  normalize(sql, defaultSyntax(postgres)).some((statement) => /^(\( )*(SELECT|SHOW|WITH)\b|^SET @/.test(statement) ?
     MAY_WRITE.test(statement) : ['write', 'forbidden'].includes(kindOf(statement, postgres)));
 
 const POSTGRES_UNTRACKED = [

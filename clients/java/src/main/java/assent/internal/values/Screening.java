@@ -23,7 +23,7 @@ public final class Screening {
       Pattern.compile("CREATE (OR REPLACE )?(FUNCTION|PROCEDURE)\\b");
   private static final Pattern ESCAPE = Pattern.compile("''|\\\\.", Pattern.DOTALL);
   private static final Set<String> READS = Set.of("SELECT", "WITH", "VALUES", "TABLE", "SHOW",
-      "EXPLAIN", "DESCRIBE", "DESC", "(", "SET", "RELEASE");
+      "EXPLAIN", "DESCRIBE", "DESC", "(", "RELEASE");
   /** They write or lock, unless they name a function. */
   private static final Set<String> WRITES = Set.of("INSERT", "UPDATE", "DELETE", "MERGE", "REPLACE",
       "INTO", "CREATE", "EXECUTE", "LOCK");
@@ -66,8 +66,8 @@ public final class Screening {
   }
 
   /**
-   * Whether it has only transaction control, settings, and queries that take no lock and call only
-   * well-known functions, however the server treats backslashes.
+   * Whether it has only transaction control, and queries that take no lock and call only well-known
+   * functions, however the server treats backslashes.
    */
   public static boolean onlyReads(String sql, boolean mysql) {
     List<Boolean> reads = new ArrayList<>();
@@ -92,8 +92,7 @@ public final class Screening {
         return false;
       }
     }
-    return READS.contains(words.get(0)) && !has(words, "SET", "STATEMENT")
-        && !has(words, "FOR", "SHARE") && !has(words, "KEY", "SHARE")
+    return READS.contains(words.get(0)) && !has(words, "FOR", "SHARE") && !has(words, "KEY", "SHARE")
         && !has(words, "VALUE", "FOR"); // MariaDB's nextval.
   }
 

@@ -88,7 +88,7 @@ final class ScreeningTest {
       for (String write : List.of("SELECT 1; DELETE FROM t", "CALL p()", "{call p()}", "DROP t",
           "WITH a AS (UPDATE t SET b = 1 RETURNING b) SELECT 1", "SELECT 1 INTO t",
           "EXPLAIN ANALYZE INSERT INTO t VALUES (1)", "SELECT assent_publish('a', 'b')",
-          "SELECT 1 FROM t FOR SHARE", "SELECT 1 FROM t FOR KEY SHARE", "SET @a = put_b()",
+          "SELECT 1 FROM t FOR SHARE", "SELECT 1 FROM t FOR KEY SHARE", "SET LOCAL a.b = 1",
           "SELECT 1 FROM t FOR NO KEY UPDATE", "SELECT NEXT VALUE FOR s", "XA COMMIT 'a'",
           "SET STATEMENT max_statement_time = 1 FOR DROP TABLE t", "{? = call put_b()}",
           "SELECT '\\'; DELETE FROM t -- '", "SELECT '\\''; DELETE FROM t -- '")) {
