@@ -67,6 +67,25 @@ def test_screening() -> None:
             assert bool(screening.why_not_serializable(sql, dialect)) == vector["untracked"], sql
 
 
+def test_may_write() -> None:
+    for vector in vectors("may_write"):
+        sql, expected = vector["sql"], vector["may_write"]
+        assert screening.may_have_effects(sql, vector["dialect"] == "postgresql") == expected, sql
+        assert not (expected and screening.is_plain_read(sql)), sql
+
+
+def test_may_write_tells_calls_from_other_parentheses() -> None:
+    for sql in ("WITH RECURSIVE a(n) AS (SELECT 1), b(n) AS (VALUES (1)) SELECT * FROM a, b",
+                "SELECT n::bit(3), substring(v FROM 1 FOR 2) FROM (VALUES (1, '')) AS a (n, v)",
+                "SELECT pg_catalog.version(), set_config('TimeZone', %(zone)s, false)",
+                "PRAGMA main.table_info(kept)"):
+        assert not screening.may_have_effects(sql, True), sql
+    for sql in ("SELECT * FROM kept, put_b(n) AS (n int)", "SELECT shop.lower(1)",
+                "SELECT shop. lower(1)", "SELECT put_b -- not\n(1)", "VALUES (put_b())",
+                "WITH a(n) AS (SELECT put_b()) SELECT 1", "SELECT 1 FROM kept FOR KEY SHARE"):
+        assert screening.may_have_effects(sql, True) and not screening.is_plain_read(sql), sql
+
+
 def commit_reply(outcome: str, applied: bool, heuristic: bool) -> fake.Answer:
     reply = api.CommitReply(outcome=f"OUTCOME_{outcome}", applied=applied, heuristic=heuristic)
     if outcome == "COMMITTED" and not applied:

@@ -1,7 +1,13 @@
 """Finds transaction control statements and untracked reads in SQL text."""
 import enum
 import re
-from typing import Iterator, List, NamedTuple, Optional
+from typing import Callable, Iterator, List, NamedTuple, Optional
+
+from .pure_calls import PURE_CALLS
+
+# Ends the message of a refusal that may_have_effects() has decided.
+QUERY_REMEDY = ("A query that locks rows or calls an unknown function counts as a write: if it "
+                "only reads, run it inside `with assent.detached():`")
 
 
 class Verb(enum.Enum):
@@ -57,7 +63,12 @@ _READS = frozenset({"SELECT", "WITH", "VALUES", "TABLE", "SHOW", "EXPLAIN", "DES
 _WRITING_FUNCTIONS = frozenset({"ASSENT_PUBLISH", "ASSENT_STEP", "PG_NOTIFY"})
 _WRITES = frozenset({"INTO", "UPDATE", "DELETE"})
 _CHANGE = re.compile(r"\s*(INSERT|UPDATE|DELETE)\s", re.I)
-_WRITING_WORD = re.compile(rf"\b({'|'.join(_WRITES | _WRITING_FUNCTIONS)})\b", re.I)
+_NEEDS_LEXER = re.compile(r"\b(?:INTO|UPDATE|DELETE|SHARE)\b|/\*|--|#|\.\s", re.I)
+_CALLED = re.compile(r'([\w$."`\x80-\U0010ffff]+)\s*\(')
+_NAME = re.compile(r'[\w"`\x80-\U0010ffff]')
+_SHARED_LOCKS = frozenset({("FOR", "SHARE"), ("KEY", "SHARE"), ("SHARE", "MODE")})
+# The rest of `WITH name (columns) AS (query)`.
+_COLUMNS = re.compile(r"[^()]* \) AS (?:NOT )?(?:MATERIALIZED )?\( (?:SELECT|VALUES|WITH|\() ")
 _MAYBE_UNTRACKED = re.compile("NOTHING|LO_|AGAINST", re.I)
 
 
@@ -139,8 +150,9 @@ def is_plain(sql: str) -> bool:
 
 
 def is_plain_read(sql: str) -> bool:
-    """A quick test for one query that does not write. It may be false for others."""
-    return is_plain(sql) and not (_CHANGE.match(sql) or _WRITING_WORD.search(sql))
+    """A quick test for one query without effects. It may be false for others."""
+    return (is_plain(sql) and not (_CHANGE.match(sql) or _NEEDS_LEXER.search(sql)) and
+            PURE_CALLS.issuperset(map(str.upper, _CALLED.findall(sql))))
 
 
 def commands(sql: str, dialect: Dialect) -> List[Command]:
@@ -181,8 +193,36 @@ def why_not_serializable(sql: str, dialect: Dialect) -> Optional[str]:
 def may_write(sql: str, postgresql: bool, by_functions: bool = False) -> bool:
     """Whether the text changes rows or locks them for update. It does not see into functions, but
     `by_functions` counts those that are known to write."""
+    writes = _WRITES | _WRITING_FUNCTIONS if by_functions else _WRITES
+    return _writes_or(lambda words: not writes.isdisjoint(words), sql, postgresql)
+
+
+def may_have_effects(sql: str, postgresql: bool) -> bool:
+    """Whether the text must not bypass a scope (docs/internals/clients.md, rule 11.4). Unlike
+    may_write(), it counts shared locks, and all functions but the common built-in ones."""
+    return _writes_or(_has_effects, sql, postgresql)
+
+
+def _writes_or(test: Callable[[List[str]], bool], sql: str, postgresql: bool) -> bool:
     if _CHANGE.match(sql):  # The lexer would take long over a bulk insert.
         return True
-    writes = _WRITES | _WRITING_FUNCTIONS if by_functions else _WRITES
-    return any(words[0] not in _READS or not writes.isdisjoint(words)
+    return any(words[0] not in _READS or test(words)
                for words in _statements(sql, POSTGRESQL if postgresql else mysql_dialect_of(sql)))
+
+
+def _has_effects(words: List[str]) -> bool:
+    if not (_WRITES.isdisjoint(words) and _SHARED_LOCKS.isdisjoint(zip(words, words[1:]))):
+        return True
+    return words[0] != "PRAGMA" and any(_is_unknown_call(words, at)
+                                        for at, word in enumerate(words[1:]) if word == "(")
+
+
+def _is_unknown_call(words: List[str], at: int) -> bool:
+    """`at`: the index of the token before a parenthesis."""
+    name, before = words[at], words[max(at - 2, 0):at]
+    if before[-1:] == ["."]:
+        return before[0] != "PG_CATALOG" or name not in PURE_CALLS
+    if name in PURE_CALLS or not _NAME.match(name):
+        return False
+    is_type_or_alias = before[-1:] == ["AS"] or before == [":", ":"]
+    return not (is_type_or_alias or _COLUMNS.match(" ".join(words[at + 2:])))

@@ -18,6 +18,7 @@ from django import VERSION
 from django import test as django_test
 from django.contrib import admin
 from django.db import IntegrityError, OperationalError, connections, transaction
+from django.db.models import functions
 from django.db.utils import load_backend
 from django.http import HttpResponse
 from django.urls import path
@@ -275,6 +276,23 @@ class Common(Configured):
         value = "b"
         assent.django.atomic(work)()
         self.assert_kept("a b", "")
+
+    def test_other_threads_call_only_common_functions(self) -> None:
+        def call() -> None:
+            execute(connections["default"], "SELECT txid_current()")
+
+        def read() -> None:
+            now = functions.Now()
+            for alias in ALIASES:
+                list(Entry.objects.using(alias).filter(v__icontains="a", v__regex="a").annotate(
+                    a=functions.TruncMonth(now), b=functions.ExtractWeekDay(now),
+                    c=functions.Concat(functions.Left("v", 1), functions.Substr("v", 2))))
+
+        with assent.django.atomic():
+            for run in (in_executor, in_thread, in_task):
+                self.assertIn("if it only reads", str(run(call)))
+                self.assertIsNone(run(assent.detached()(call)))
+                self.assertIsNone(run(read))
 
     def test_scope_of_another_thread_is_refused(self) -> None:
         with self.assertRaisesRegex(assent.Aborted, "another connection"), assent.django.atomic():

@@ -341,6 +341,37 @@ class InnerSessions(SafeguardsTest):
             self.assertRaisesRegex(assent.InvalidArgument, r"Session.begin\(\)", run, other, Order,
                                    "SELECT assent_publish('events', 'key', '{}')")
 
+    def test_unknown_function_does_not_bypass_a_transaction(self) -> None:
+        def on_engine() -> None:
+            with sessions.kw["binds"][Order].begin() as connection:
+                connection.execute(sa.text(sql))
+
+        def in_session() -> None:
+            with sessions.begin() as other:
+                run(other, Order, sql)
+
+        def in_job() -> None:
+            with ThreadPoolExecutor(1) as executor:
+                executor.submit(in_session).result()
+
+        sessions = self.sessions()
+        for sql in ("SELECT txid_current()", f"SELECT txid_current() IN ({'1, ' * 2000}1)"):
+            for outer, call in ((sessions.begin, on_engine), (sessions.begin, in_job),
+                                (self.client.transaction, on_engine)):
+                with self.assertRaisesRegex(assent.InvalidArgument, "if it only reads"), outer():
+                    call()
+                with outer(), assent.detached():
+                    call()
+
+    def test_new_connections_and_ordinary_reads_may_bypass_a_block(self) -> None:
+        first = sa.select(Order.v).cte(recursive=True)
+        query = sa.select(sa.func.count()).select_from(
+            first.union(sa.select(first.c.v).where(first.c.v.icontains("a"))))
+        for driver in ("psycopg", "psycopg2", "pymysql", "mysqldb"):
+            with self.client.transaction(), self.engine(driver).connect() as connection:
+                self.assertEqual(connection.scalar(query), 0)
+                sa.Table("entries", sa.MetaData(), autoload_with=connection)
+
     def test_statement_need_not_be_a_string(self) -> None:
         with self.sessions().begin() as session:
             connection = session.connection({"mapper": Order})

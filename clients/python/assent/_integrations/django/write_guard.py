@@ -3,14 +3,14 @@ import threading
 from typing import Any, Callable, Optional
 
 from ..._branch import scope, threads
-from ..._drivers.screening import may_write
+from ..._drivers.screening import QUERY_REMEDY, may_have_effects, may_write
 from ..._values.safeguards import Safeguards
 from ...errors import InvalidArgument
 from .rules import RESOURCE, Rules, rules_of
 
 
-def _writes(sql: Any, wrapper: Any, by_functions: bool = True) -> bool:
-    return may_write(str(sql), wrapper.vendor == "postgresql", by_functions)
+def _writes(sql: Any, wrapper: Any) -> bool:
+    return may_have_effects(str(sql), wrapper.vendor == "postgresql")
 
 
 class WriteGuard:
@@ -34,10 +34,10 @@ class WriteGuard:
     def _refuses(self, sql: Any) -> bool:
         if not _writes(sql, self._wrapper):
             return False
-        if self._exclusive and _writes(sql, self._wrapper, by_functions=False):
+        if self._exclusive and may_write(str(sql), self._wrapper.vendor == "postgresql"):
             return True
-        return self._safeguards.apply(
-            "a write in a scope commits independently, because its alias takes no part")
+        return self._safeguards.apply("a write or a function call in a scope commits independently, "
+                                      "because its alias takes no part")
 
     def __call__(self, execute: Any, sql: Any, params: Any, many: bool, context: Any) -> Any:
         wrapper = self._wrapper
@@ -48,7 +48,7 @@ class WriteGuard:
                   f"write through an alias that has an {RESOURCE}, or set its {RESOURCE}, to None "
                   "if it is to commit independently")
         raise self.source.resolve().refuse(f"a write to the database {wrapper.alias!r} would not "
-                                           f"be part of the transaction: {remedy}")
+                                           f"be part of the transaction: {remedy}. {QUERY_REMEDY}")
 
 
 def guard_against(unit: Any, wrapper: Any) -> None:
@@ -69,12 +69,13 @@ def inherited_rules() -> Optional[Rules]:
 def refuse_stray_write(sql: Any, wrapper: Any, rules: Rules) -> None:
     """`rules`: inherited ones. The scope can still commit, as after any other error of a thread."""
     if (rules.covers(wrapper.alias, wrapper.settings_dict) and _writes(sql, wrapper) and
-            rules.safeguards.apply("a write of a scope's thread or task commits independently")):
+            rules.safeguards.apply("a write or a function call of a scope's thread or task commits "
+                                   "independently")):
         why = "has ended" if rules.thread is None else "runs in another thread"
         raise InvalidArgument(
             f"a write to the database {wrapper.alias!r} would not be part of its transaction, "
             f"which {why}: write in the thread of the block, or start independent work inside "
-            "`with assent.detached():`")
+            f"`with assent.detached():`. {QUERY_REMEDY}")
 
 
 def _guard_thread(execute: Any, sql: Any, params: Any, many: bool, context: Any) -> Any:

@@ -3,12 +3,13 @@
 from contextlib import suppress
 from typing import Any, Optional
 
+from ..._drivers.screening import QUERY_REMEDY
 from ..._transaction.unit import Unit
 from .enclosing import Enclosing
 from .nesting import Level, Nesting
 from .usage import Usage
 
-_OUTSIDE = "or use `with assent.detached():` for independent work"
+_OUTSIDE = f"or use `with assent.detached():` for independent work. {QUERY_REMEDY}"
 _IN_PLAIN = ("a Session writes inside the transaction of a Connection or a plain Session, and "
              "commits separately from it: use session_class for that transaction too, end it "
              f"first, {_OUTSIDE}")
@@ -34,7 +35,6 @@ class PlainTransaction(Enclosing):
 
 
 def check_plain_write(plain: PlainTransaction) -> None:
-    plain.wrote = True
     for other in plain.others():
         if isinstance(other, Level) and _excludes(other, plain.dialect):
             _refuse(_ON_ENGINE, other.nesting)

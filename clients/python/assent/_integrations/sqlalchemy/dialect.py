@@ -68,7 +68,7 @@ class ScopeDialect(_Base):  # type: ignore[misc]
         unit = running.unit() or running.starter()
         if unit is not None and not unit.shared.test_mode and not (
                 membership and membership.unit is unit):
-            if not unit.shared.safeguards.on or usage.read(sql, self).writes:
+            if not unit.shared.safeguards.on or usage.read(sql, self).has_effects:
                 raise watch.refuse_bypass(unit, self)
         replacement, text, used = watch.screen(self, pooled, sql)
         run = functools.partial(execute, cursor, replacement or given, *parameters, context)

@@ -27,13 +27,15 @@ _ROLLED_BACK = (BranchCause.DEADLOCK, BranchCause.SERIALIZATION)
 
 
 class Text(NamedTuple):
-    writes: bool
+    writes: bool  # It is known to write.
+    has_effects: bool  # It may write, so it must not bypass a transaction.
     commands: Tuple[Command, ...]  # Those that concern transactions or savepoints.
 
 
 def _read(sql: str, lexer: screening.Dialect, postgresql: bool) -> Text:
     found = tuple(one for one in screening.commands(sql, lexer) if one.verb is not Verb.OTHER)
-    return Text(screening.may_write(sql, postgresql, by_functions=True), found)
+    return Text(screening.may_write(sql, postgresql, by_functions=True),
+                screening.may_have_effects(sql, postgresql), found)
 
 
 _read_cached = functools.lru_cache(maxsize=512)(_read)
@@ -48,7 +50,7 @@ def read(sql: str, dialect: Any, driver: Optional[Driver] = None) -> Text:
         lexer = screening.POSTGRESQL if postgresql else screening.mysql_dialect_of(sql)
     if len(sql) > _CACHED_LENGTH:
         if screening.is_plain_read(sql):
-            return Text(False, ())
+            return Text(False, False, ())
         return _read(sql, lexer, postgresql)
     return _read_cached(sql, lexer, postgresql)
 

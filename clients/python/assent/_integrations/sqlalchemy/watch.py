@@ -6,6 +6,7 @@ from weakref import WeakSet
 from sqlalchemy import event
 
 from ..._drivers.detection import driver_of
+from ..._drivers.screening import QUERY_REMEDY
 from ..._transaction import running
 from ..._transaction.unit import Unit
 from ..._values.log import log
@@ -83,13 +84,15 @@ def screen(dialect: Any, pooled: Any, sql: str) -> Tuple[str, Text, Optional[Usa
     text = usage.read(sql, dialect, used.driver if used else None)
     if used is not None and not used.screen(text):
         return "SELECT 1", text, used
-    if text.writes:
+    if text.has_effects:
         _check_test_mode_block(dialect, used)
         if used is not None:
             if writer := used.user or next(iter(used.nesting.levels), None):
                 bypass.check_session_write(used, writer)
-            used.note_write()
+            if text.writes:
+                used.note_write()
         elif plain := info.get(_PLAIN):
+            plain.wrote |= text.writes
             bypass.check_plain_write(plain)
     return "", text, used
 
@@ -106,7 +109,7 @@ def refuse_bypass(unit: Unit, dialect: Any) -> Error:
     return unit.refuse(
         f"{usage.resource_of(dialect) or dialect.name}: this connection is not part of the running "
         "Assent transaction: use a Session of assent.sqlalchemy.session_class that begins inside "
-        "the block, or `with assent.detached():` for independent work")
+        f"the block, or `with assent.detached():` for independent work. {QUERY_REMEDY}")
 
 
 def _if_valid(function: Callable[[Any, Any], None]) -> Callable[[Any], None]:
