@@ -9,7 +9,7 @@ from .._generated.database_errors import Condition, Phase
 from .._transport.io import Io
 from ..errors import InvalidArgument, OutcomeUnknown
 from .base import Driver, Status
-from .database_errors import Diagnosis
+from .database_errors import CONFLICTS, Diagnosis
 from .mysql import Mysql
 from .postgresql import Postgresql
 
@@ -60,6 +60,19 @@ def xa_rollback(xid: str, send: Callable[[str], None]) -> None:
     with suppress(Exception):  # It fails in a deadlock victim, and after a failed commit.
         send(f"XA END {xid}")
     send(f"XA ROLLBACK {xid}")
+
+
+def has_given_up(error: Exception, send: Callable[[str], None]) -> bool:
+    """Whether MariaDB or MySQL has rolled back a transaction without XA, and not only the failed
+    statement. The later statements would then run in a new transaction."""
+    found = Diagnosis(error)
+    if not (found.cause in CONFLICTS or found.has(Condition.BRANCH_ROLLED_BACK)):
+        return False
+    try:
+        send("SET TRANSACTION READ WRITE")  # It fails in a transaction.
+    except Exception as refusal:
+        return not Diagnosis(refusal).has(Condition.IN_TRANSACTION)
+    return True
 
 
 def is_interruption(error: Optional[BaseException]) -> bool:

@@ -6,11 +6,9 @@ from django import db
 from django.db.transaction import TransactionManagementError
 
 from ..._branch.member import Member
-from ..._drivers.database_errors import Diagnosis
-from ..._drivers.local import (Ends, is_interruption, new_local_name, unknown_outcome, xa_commit,
-                               xa_id, xa_rollback)
+from ..._drivers.local import (Ends, has_given_up, is_interruption, new_local_name, unknown_outcome,
+                               xa_commit, xa_id, xa_rollback)
 from ..._drivers.screening import why_not_serializable
-from ..._generated.database_errors import Condition
 from ..._transaction.unit import Unit
 from ..._transport.io import finish
 from ..._values.aborts import aborted
@@ -321,18 +319,8 @@ class Membership:
             return
         self.member.note_failure(error)
         guard = self.member.guard
-        if self._without_xa and guard.failure is None and self._has_given_up(error):
-            guard.failure = guard.last_failure  # Later statements would begin another transaction.
-
-    def _has_given_up(self, error: Exception) -> bool:
-        """Whether the server has rolled back more than the failed statement."""
-        found = Diagnosis(error)
-        if not (found.has(Condition.BRANCH_ROLLED_BACK) or found.has(Condition.LOCK_WAIT_EXPIRED)):
-            return False
-        try:
-            return not has_begun(self.wrapper)
-        except db.Error:
-            return True
+        if self._without_xa and guard.failure is None and has_given_up(error, self._send):
+            guard.failure = guard.last_failure
 
     def _count_running(self, change: int) -> None:
         self._running += change

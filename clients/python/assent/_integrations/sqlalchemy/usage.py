@@ -9,10 +9,9 @@ from ..._drivers import screening
 from ..._drivers.base import Driver, Status
 from ..._drivers.database_errors import Diagnosis, branch_failure
 from ..._drivers.detection import driver_of
+from ..._drivers.local import has_given_up
 from ..._drivers.screening import Command, Verb
-from ..._generated.database_errors import Condition
 from ...errors import AtomicityViolated, InvalidArgument
-from ...outcome import BranchCause
 from .enclosing import next_serial
 from .member import Pooled
 from .nesting import Level, Nesting
@@ -23,7 +22,6 @@ _CONTROL = ("SQL text begins or ends a transaction on the connection of a Sessio
             "commit(), rollback() or begin_nested()")
 _ENDED = ("commit() or rollback() was called on the driver's connection of a Session, and data may "
           "have been kept there: call them on the Session")
-_ROLLED_BACK = (BranchCause.DEADLOCK, BranchCause.SERIALIZATION)
 
 
 class Text(NamedTuple):
@@ -123,25 +121,15 @@ class Usage:
             self._in_progress = self._status() in (Status.OPEN, Status.FAILED)
 
     def _note_failure(self, text: Text, error: Exception) -> None:
-        found = Diagnosis(error)
-        # Without XA, the server would run the later statements in a new transaction.
-        if (self.nesting.without_xa and self._has_given_up(found) or
+        if (self.nesting.without_xa and has_given_up(error, self._send) or
                 any(one.verb is Verb.ROLLBACK_TO for one in text.commands)):
+            found = Diagnosis(error)
             self.nesting.prevent(branch_failure(
                 resource_of(self.dialect), f"its transaction has failed: {error}", found.cause,
                 found.database_code))
 
-    def _has_given_up(self, found: Diagnosis) -> bool:
-        """Whether MariaDB or MySQL has rolled back more than the failed statement."""
-        if found.cause in _ROLLED_BACK:
-            return True
-        if not (found.has(Condition.BRANCH_ROLLED_BACK) or found.has(Condition.LOCK_WAIT_EXPIRED)):
-            return False
-        try:
-            Pooled(self.connection()).send("SET TRANSACTION READ WRITE")  # Fails in a transaction.
-        except Exception as error:
-            return not Diagnosis(error).has(Condition.IN_TRANSACTION)
-        return True
+    def _send(self, sql: str) -> None:
+        Pooled(self.connection()).send(sql)
 
     def expect_end(self) -> None:
         """SQLAlchemy is about to end the transaction."""
