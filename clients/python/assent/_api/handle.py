@@ -115,10 +115,11 @@ class Handle:
 
     @operation
     def on_commit(self, callback: Callable[[], Any]) -> None:
-        """Calls `callback` after the global commit; in a join, from a background thread or task.
-        Its exceptions are logged."""
+        """Calls `callback` after the global commit; in a join, from a background thread or task,
+        with the present values of the context variables. Its exceptions are logged."""
         if not callable(callback):
             raise InvalidArgument(f"callback is {callback!r}: pass a function")
+        callback = self._core.portable(callback)
         self._core.callbacks.append(callback)
         if self._note_callback is not None:
             self._note_callback(callback)

@@ -27,6 +27,7 @@ from ..outcome import Abort, AbortCause, BranchCause, Result
 from ..v1 import common_pb2
 from ..v1 import transaction_service_pb2 as api
 from . import callbacks
+from .carrying import Callback, carry
 from .finished_join import FinishedJoin
 from .holding import Slot
 from .registration import Registration
@@ -257,6 +258,10 @@ class JoinCore(Unit):
 
     def _needs_release(self) -> bool:
         return bool(self._held or self._released) or super()._needs_release()
+
+    def portable(self, callback: Callback) -> Callback:
+        """Its callbacks run after the request has ended."""
+        return carry(self, callback)
 
     async def _follow_up(self, pending: callbacks.Callbacks) -> None:
         if self.result is not None and not (self._held or self._released):

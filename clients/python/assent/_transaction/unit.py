@@ -31,6 +31,7 @@ from ..v1.transaction_service_pb2 import RollbackRequest
 from . import callbacks, locks
 from .agent_work import AgentWork
 from .borrowing import Borrowed, call_pool
+from .carrying import Callback, carry
 from .registration import Registration
 from .shared import Shared
 
@@ -490,11 +491,17 @@ class Unit(scope.Scope):
             pending, self.callbacks = self.callbacks, []
             await self._follow_up(pending)
 
+    def portable(self, callback: Callback) -> Callback:
+        """The form in which `callbacks` keeps it."""
+        return callback
+
     async def _follow_up(self, pending: callbacks.Callbacks) -> None:
         """The last step, after the frameworks have finished with the connections."""
         if pending and self.result is None and any(own.missing for own in self.own):
             callbacks.not_run(self.gtrid, pending, "not confirmed")
         elif pending and self._doom is None:
+            if self.result is None:  # They will run in the background.
+                pending = [carry(self, one) for one in pending]
             await callbacks.run(self.shared, self.gtrid, self.result, self.remaining, pending)
 
     @property

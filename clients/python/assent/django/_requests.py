@@ -10,19 +10,13 @@ from contextlib import ExitStack
 from typing import Any, Callable, Dict, List, Optional
 
 from .._integrations.django import query_caches
+from .._integrations.django.hooks import wrap_on_instance
 from .._integrations.django.rules import RESOURCE, Rules
 from .._integrations.django.scope import TestScope, require_autocommit
 from .._transaction.unit import Unit
 from .._values.aborts import aborted
 from ._config import client
 from ._outermost import BlockScope
-
-
-def wrap_on_instance(stack: ExitStack, database: Any, method: str,
-                     around: Callable[..., Any]) -> None:
-    """Replaces a public method of one database object until the stack closes."""
-    setattr(database, method, functools.partial(around, getattr(database, method)))
-    stack.callback(vars(database).pop, method, None)
 
 
 class ViewBlocks:

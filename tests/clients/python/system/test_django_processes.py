@@ -63,6 +63,13 @@ def test_other_packages() -> None:
     run("-m", "pytest", "django_packages_suite.py")
 
 
+@unittest.skipUnless(importlib.util.find_spec("django_tenants"),
+                     "only the default environment has it")
+def test_hooks_of_joins() -> None:
+    for own in ("", "1"):
+        run("-m", "pytest", "django_hooks_suite.py", ASSENT_TEST_OWN_BACKEND=own)
+
+
 def test_local_commits_with_a_binary_log() -> None:
     with ExitStack() as cleanup:
         run("-m", "pytest", "-x", "local_commit_suite.py", MARIADB_URL=unserved_mariadb(cleanup))

@@ -12,8 +12,8 @@ from ..._branch import scope
 from ..._branch.guard import Guard, guard_of, late_work
 from ..._drivers.base import Driver
 from ..._drivers.detection import behind_proxies, driver_of
+from ..._integrations.django.hooks import as_callbacks, follow_hooks
 from ..._integrations.django.loans import loan_of
-from ..._integrations.django.scope import run_hook
 from ..._transaction.unit import Unit
 from ..._transport.io import finish
 from ..._values import private
@@ -112,6 +112,7 @@ class DjangoBinding:
                  "atomic_blocks": [transaction.atomic(wrapper.alias)]}
         self._saved = self._swap(state)
         wrapper.execute_wrappers.insert(0, _watch_statement)  # Django pops others from the end.
+        follow_hooks(unit, wrapper)
         unit.bindings.append(self)
 
     def _swap(self, state: Dict[str, Any]) -> Dict[str, Any]:
@@ -182,8 +183,7 @@ class DjangoBinding:
         wrapper = self.wrapper
         if dormant := dormant_of(wrapper):
             dormant.stop()
-        self._unit.callbacks += [functools.partial(run_hook, entry[1])
-                                 for entry in wrapper.run_on_commit]
+        self._unit.callbacks += as_callbacks(self._unit, wrapper.run_on_commit)
         self._swap(self._saved)
         with suppress(ValueError):  # The application may have replaced the list.
             wrapper.execute_wrappers.remove(_watch_statement)

@@ -4,9 +4,10 @@ import sys
 from contextlib import contextmanager
 from typing import Any, Dict, Iterator
 
+from ..._integrations.django.hooks import wrap_on_instance
 from ..._integrations.django.scope import require_autocommit
 from ..._transaction.unit import Unit
-from ...django._requests import SurroundedBlocks, wrap_on_instance
+from ...django._requests import SurroundedBlocks
 from ...django._transactions import atomic
 from ...errors import InvalidArgument
 from . import escapes

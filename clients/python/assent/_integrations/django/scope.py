@@ -1,6 +1,5 @@
 """Django's databases in one transaction or join, through Assent's backend or in test mode."""
 import functools
-import threading
 from abc import ABC, abstractmethod
 from contextlib import ExitStack
 from typing import Any, Callable, Dict, List, Optional, Tuple
@@ -15,24 +14,16 @@ from ..._drivers.database_errors import Diagnosis
 from ..._generated.database_errors import Condition, Phase
 from ..._transaction.join import JoinCore
 from ..._transaction.unit import Unit
-from ..._transport import background
 from ..._values.aborts import aborted
 from ...errors import InvalidArgument
 from ...outcome import Outcome
 from . import query_caches
 from .backend import ScopeMixin
+from .hooks import as_callbacks, follow_hooks
 from .member import Membership
 from .rehearsal import Rehearsal
 from .rules import RESOURCE, Rules
 from .write_guard import WriteGuard
-
-
-def run_hook(hook: Callable[[], Any]) -> None:
-    try:
-        hook()
-    finally:
-        if threading.current_thread().name == background.THREAD_NAME:
-            connections.close_all()
 
 
 def enter_atomic(stack: ExitStack, wrapper: Any) -> bool:
@@ -128,7 +119,7 @@ class Scope(ABC):
         cache_hook = query_caches.take_commit_hook(wrapper)
         hooks, wrapper.run_on_commit = wrapper.run_on_commit, []
         if isinstance(self.source, JoinCore):  # Its outcome comes later.
-            self.unit.callbacks += [functools.partial(run_hook, entry[1]) for entry in hooks]
+            self.unit.callbacks += as_callbacks(self.unit, hooks)
             return
         if cache_hook is not None:
             self._cache_hooks.append(cache_hook)
@@ -206,6 +197,7 @@ class BackendScope(Scope):
         must not have sent a statement, unless the scope is ordinary."""
         membership = Membership(self.source, self.rules, resource, wrapper, self._memberships)
         membership.attach()
+        follow_hooks(self.source, wrapper)
         self._memberships.append(membership)
         self.wrappers.append(wrapper)
         return membership
@@ -248,8 +240,7 @@ class BackendScope(Scope):
             self._memberships[0].check()  # The key is logged only with a prepared branch.
         self._take_all_hooks()
         if isinstance(self.source, JoinCore):
-            self.unit.callbacks[:0] = [functools.partial(run_hook, invalidate)
-                                       for invalidate in self._take_invalidations()]
+            self.unit.callbacks[:0] = map(self.unit.portable, self._take_invalidations())
 
     def _take_invalidations(self) -> List[Callable[[], None]]:
         return [invalidate for wrapper in self.wrappers if belongs_to_thread(wrapper)
