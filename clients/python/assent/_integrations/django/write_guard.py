@@ -36,8 +36,8 @@ class WriteGuard:
             return False
         if self._exclusive and may_write(str(sql), self._wrapper.vendor == "postgresql"):
             return True
-        return self._safeguards.apply("a write or a function call in a scope commits independently, "
-                                      "because its alias takes no part")
+        return self._safeguards.apply("a write or a function call in a scope commits "
+                                      "independently, because its alias takes no part")
 
     def __call__(self, execute: Any, sql: Any, params: Any, many: bool, context: Any) -> Any:
         wrapper = self._wrapper
