@@ -190,8 +190,10 @@ export function contract(create, resource) {
     };
     await trips(transaction, 1);  // Connects.
     const plain = await trips(transaction, 2);
-    const scoped = await trips((work) => alone.scope({bank_pg: source}, (all) => work(all.bank_pg)), 3);
-    assert.equal(scoped, plain + PG_STATUS_QUERY.length);
+    const scope = (work) => alone.scope({bank_pg: source}, (all) => work(all.bank_pg));
+    // The client omits that query if it has already seen a reply on the connection.
+    assert([plain, plain + PG_STATUS_QUERY.length].includes(await trips(scope, 3)));
+    assert.equal(await trips(scope, 4), plain);
   });
 
   scenario("a constraint that fails at commit has the framework's type", async (model, t) => {
