@@ -11,6 +11,7 @@ database, and commit() then commits all of them atomically.
 
 session_class() supersedes register(), with which only the end of an Assent block commits.
 """
+import weakref
 from typing import Any, Collection, Dict, Optional
 
 from sqlalchemy.dialects import plugins
@@ -27,6 +28,10 @@ from .client import Client
 from .errors import InvalidArgument
 
 __all__ = ["headers", "register", "session_class", "transaction"]
+
+# The engines of register(), by dialect object, which an engine shares only with its
+# execution_options() copies. Test suites clear it, because no function unregisters an engine.
+_resources: "weakref.WeakKeyDictionary[Any, Optional[str]]" = weakref.WeakKeyDictionary()
 
 plugins.register("assent", dialect.__name__, dialect.Plugin.__name__)
 

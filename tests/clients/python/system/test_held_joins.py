@@ -19,7 +19,6 @@ import pymysql
 import sqlalchemy as sa
 import test_django
 from alchemy_setup import post
-from assent._compat.sqlalchemy.registered import _resources as registered_engines
 from assent_testkit.clients import PATIENCE
 from assent_testkit.databases.log_receiver import synchronous_receiver
 from assent_testkit.timeouts import HANG_TIMEOUT
@@ -312,7 +311,7 @@ class Registered(Shared.Alchemy):
 
     def setUp(self) -> None:
         super().setUp()
-        self.addCleanup(registered_engines.clear)
+        self.addCleanup(assent.sqlalchemy._resources.clear)
         self.use(self.engines(plugin=False))
 
     def use(self, engines: Dict[str, Any]) -> None:

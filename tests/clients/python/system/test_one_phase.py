@@ -19,7 +19,6 @@ import psycopg2
 import pymysql
 import sqlalchemy as sa
 import test_django
-from assent._compat.sqlalchemy.registered import _resources as registered_engines
 from assent_testkit.solo import AGENT, COORDINATOR
 from assent_testkit.timeouts import HANG_TIMEOUT
 from assent_testkit.wiretap import cut
@@ -391,7 +390,7 @@ class Sqlalchemy(Shared.OnePhase):
     work = "begin savepoint insert savepoint"
 
     def connect(self) -> None:
-        self.addCleanup(registered_engines.clear)
+        self.addCleanup(assent.sqlalchemy._resources.clear)
         urls = {"bank_pg": self.pg_url.replace("://", "+psycopg2://"),
                 "bank_my": f"mysql+pymysql://root@127.0.0.1:{self.my_tap.port}/bank"}
         self.engines = {name: sa.create_engine(url, future=True) for name, url in urls.items()}

@@ -10,7 +10,6 @@ from typing import Any, Dict, Iterator, List
 import assent
 import assent.sqlalchemy
 import sqlalchemy as sa
-from assent._compat.sqlalchemy.registered import _resources as registered_engines
 from assent_testkit.clients import async_client
 from assent_testkit.timeouts import HANG_TIMEOUT
 from entries import SESSION_ID, EntriesTest, execute, insert, require, sample, wait_for_checkins
@@ -48,7 +47,7 @@ class WithEngines(EntriesTest):
     @classmethod
     def tearDownClass(cls) -> None:
         # Registration lasts for the process, and would refuse the engines of other tests.
-        registered_engines.clear()
+        assent.sqlalchemy._resources.clear()
 
 
 class Isolation(WithEngines):

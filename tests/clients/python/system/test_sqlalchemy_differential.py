@@ -14,7 +14,6 @@ import sqlalchemy as sa
 from alchemy_nested_programs import NestedRun
 from alchemy_programs import TABLES, Run, generate, rows
 from alchemy_setup import SafeguardsTest, SessionsTest
-from assent._compat.sqlalchemy.registered import _resources as registered_engines
 from assent.sqlalchemy import session_class
 from sqlalchemy.orm import Session
 
@@ -123,7 +122,7 @@ class Differential(_Comparison):
     def test_finds_the_differences_of_registered_engines(self) -> None:
         expected, binds = self.expected(POSTGRESQL), self.binds(POSTGRESQL, plugin=False)
         assent.sqlalchemy.register(binds[TABLES[0]], "bank_pg")
-        self.addCleanup(registered_engines.clear)
+        self.addCleanup(assent.sqlalchemy._resources.clear)
 
         def run(seed: int) -> List[Any]:
             with suppress(assent.Error), self.offline.transaction(local_first=True):

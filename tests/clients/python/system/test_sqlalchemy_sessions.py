@@ -14,7 +14,6 @@ import assent
 import assent.sqlalchemy
 import sqlalchemy as sa
 from alchemy_setup import DRIVERS, Order, SessionsTest, Stock, run, write
-from assent._compat.sqlalchemy.registered import _resources as registered_engines
 from assent.sqlalchemy import headers, session_class, transaction
 from assent_testkit.wiretap import Wiretap, cut
 from entries import SESSION_ID, execute, insert, require, sample
@@ -321,7 +320,7 @@ class Promotion(SessionsTest):
     def test_beside_registered_engines(self) -> None:
         registered = sa.create_engine(self.url("psycopg"), poolclass=sa.NullPool)
         assent.sqlalchemy.register(registered, "bank_pg")
-        self.addCleanup(registered_engines.clear)
+        self.addCleanup(assent.sqlalchemy._resources.clear)
         with orm.Session(registered) as other, self.sessions().begin() as session:
             other.add(Order(v="not committed"))
             session.add_all([Order(v="a"), Stock(v="a")])

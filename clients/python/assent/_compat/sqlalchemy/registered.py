@@ -23,12 +23,11 @@ from ..._transaction.unit import Unit
 from ..._values import private
 from ..._values.log import log
 from ...errors import InvalidArgument
+from ...sqlalchemy import _resources
 from . import common
 from .call_stack import ends_with_call
 from .lease import Checkout, Lease, lease_of
 
-# By dialect object, which an engine shares only with its execution_options() copies.
-_resources: "weakref.WeakKeyDictionary[Any, Optional[str]]" = weakref.WeakKeyDictionary()
 # By task or thread: the sessions that it has used outside Assent transactions.
 _earlier: "weakref.WeakKeyDictionary[object, weakref.WeakSet[Any]]" = weakref.WeakKeyDictionary()
 
