@@ -7,7 +7,7 @@ import threading
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, closing, suppress
 from importlib import import_module
-from typing import TYPE_CHECKING, Any, Callable, List, Optional
+from typing import TYPE_CHECKING, Any, Callable, Dict, List, Optional
 from unittest import mock
 
 import assent
@@ -322,9 +322,10 @@ class Production(Common):
         original = connections["stock"]
         with ExitStack() as stack:
             tap = stack.enter_context(closing(Wiretap(original.settings_dict["PORT"])))
-            encrypts = original.Database.__name__ == "MySQLdb" and (
-                original.Database.version_info >= (2,))
-            options = {"ssl_mode": "DISABLED"} if encrypts else {}
+            options: Dict[str, Any] = {"ssl_disabled": True}
+            if original.Database.__name__ == "MySQLdb":
+                encrypts = original.Database.version_info >= (2,)
+                options = {"ssl_mode": "DISABLED"} if encrypts else {}
             stack.callback(connections.__setitem__, "stock", original)
             stock = connections["stock"] = load_backend(f"{engine}.mysql").DatabaseWrapper(
                 {**original.settings_dict, "PORT": tap.port, "OPTIONS": options}, "stock")
