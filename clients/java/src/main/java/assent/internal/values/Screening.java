@@ -92,8 +92,8 @@ public final class Screening {
         return false;
       }
     }
-    return READS.contains(words.get(0)) && !has(words, "FOR", "SHARE") && !has(words, "KEY", "SHARE")
-        && !has(words, "VALUE", "FOR"); // MariaDB's nextval.
+    return READS.contains(words.get(0)) && !has(words, "FOR", "SHARE")
+        && !has(words, "KEY", "SHARE") && !has(words, "VALUE", "FOR"); // MariaDB's nextval.
   }
 
   private static boolean isPureCall(String previous, String token) {
