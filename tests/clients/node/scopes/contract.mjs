@@ -191,7 +191,7 @@ export function contract(create, resource) {
     await trips(transaction, 1);  // Connects.
     const plain = await trips(transaction, 2);
     const scope = (work) => alone.scope({bank_pg: source}, (all) => work(all.bank_pg));
-    // The client omits that query if it has already seen a reply on the connection.
+    // The client omits the status query if it has already seen a reply on the connection.
     assert([plain, plain + PG_STATUS_QUERY.length].includes(await trips(scope, 3)));
     assert.equal(await trips(scope, 4), plain);
   });
