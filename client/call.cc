@@ -14,6 +14,10 @@ WorkResult<OutgoingCall> Transaction::StartCall(const std::string& label) {
       return WorkError{.status = Unimplemented(
                            "the leader is too old to check receipts: upgrade the coordinators")};
     }
+    if (auto refusal = internal::NoteCall(impl_->held())) {
+      impl_->Doom(AbortCause::kBranchVotedNo, *refusal);
+      return *refusal;
+    }
     Result<std::string> started = impl_->calls()->Start(label);
     if (!started.ok()) return WorkError{.status = started.status()};
     return *std::move(started);

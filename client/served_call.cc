@@ -79,6 +79,9 @@ WorkResult<const std::any*> ServedCall::UseAny(
 }
 
 WorkResult<OutgoingCall> ServedCall::StartCall(const std::string& label) {
+  if (has_turn_) {
+    if (auto refusal = internal::NoteCall(parking_.branches())) return Fail(*refusal);
+  }
   return join_.StartCall(label);
 }
 

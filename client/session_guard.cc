@@ -28,6 +28,12 @@ WorkError MisuseError(const std::string& message) {
   return {.status = Aborted(message), .cause = BranchCause::kMisuse, .doomed = true};
 }
 
+WorkError RollbackAcrossCallError() {
+  return MisuseError(
+      "the session was rolled back to a savepoint that precedes a call to another service, which "
+      "can't be undone with it: make the call after the savepoint has ended");
+}
+
 std::optional<WorkError> SessionGuard::RunSavepointStatement(const std::string& sql) {
   try {
     Execute(sql);

@@ -18,6 +18,8 @@ WorkError PostgresError(const std::string& sqlstate, const std::string& message)
 WorkError MysqlError(int number, const std::string& sqlstate, const std::string& message);
 // A call that is not allowed on an enlisted connection.
 WorkError MisuseError(const std::string& message);
+// The error of SessionGuard::Seal after a rollback across a call.
+WorkError RollbackAcrossCallError();
 
 // For each branch libassent calls Admit, and if that succeeds Seal and Release, once each.
 // Admit, Seal and Release may throw the driver's exceptions.
@@ -61,6 +63,11 @@ class SessionGuard {
   // the call will be rolled back, so it ignores a statement's error unless that is transient.
   virtual std::optional<WorkError> Suspend(bool /*undo*/) { return std::nullopt; }
   virtual void Resume() {}
+
+  // A call to another service starts. Seal must fail after a rollback to a savepoint that exists
+  // now, because the call would still commit. Returns the reason if the guard can't ensure that.
+  // Any thread may call it. It may throw the driver's exceptions.
+  virtual std::optional<WorkError> NoteCall() { return std::nullopt; }
 
   // Whether the branch reads from a snapshot that was taken when it began.
   virtual bool has_snapshot() const { return false; }

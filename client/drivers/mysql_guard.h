@@ -84,9 +84,11 @@ class MysqlGuard final : public SessionGuard {
       if (words[0] == "savepoint") CheckRawConnection();
       auto result = call();
       nested_work_ = true;
-      if (words[0] == "savepoint") savepoints_[words.back()] = failure_;
+      if (words[0] == "savepoint") savepoints_[words.back()] = {failure_, calls_};
+      if (words[0] == "rollback" && calls_ != (undoes ? saved->second.calls : 0))
+        misuse_ = RollbackAcrossCallError();
       if (undoes) {
-        failure_ = saved->second;
+        failure_ = saved->second.failure;
         failure_count_ = ReadFailureCount();
       }
       return result;
@@ -187,6 +189,7 @@ class MysqlGuard final : public SessionGuard {
     }
     failure_ = misuse_ = std::nullopt;
     savepoints_.clear();
+    calls_ = 0;
     nested_ = prepared_ = lost_ = suspended_ = recount_ = false;
     return std::nullopt;
   }
@@ -221,8 +224,14 @@ class MysqlGuard final : public SessionGuard {
   void Resume() override {
     const std::lock_guard lock(mutex_);
     savepoints_.clear();
+    calls_ = 0;
     nested_ = suspended_ = false;
     branch_ = ++branches_;
+  }
+
+  std::optional<WorkError> NoteCall() override {
+    ++calls_;
+    return std::nullopt;
   }
 
   // A connection that still holds its branch can't be reused, and a reset would lose the branch.
@@ -239,6 +248,12 @@ class MysqlGuard final : public SessionGuard {
   }
 
  private:
+  // The guard's state when a savepoint was set.
+  struct Saved {
+    std::optional<WorkError> failure;
+    uint64_t calls = 0;
+  };
+
   // In Connector/C++ 1.1, close() keeps the session until the connection is destroyed. Agents end
   // the session of a prepared branch, but not that of an interrupted local commit.
   void EndSession() {
@@ -320,13 +335,14 @@ class MysqlGuard final : public SessionGuard {
   const MysqlOptions options_;
   const uint64_t connection_id_;
   std::atomic<uint64_t> branch_ = 0;
+  std::atomic<uint64_t> calls_ = 0;  // To other services, since the work began.
 
   std::recursive_mutex mutex_;  // Held while the connection is used; guards the members below.
   uint64_t branches_ = 0;
   uint64_t failure_count_ = 0;
   std::optional<WorkError> failure_;
   std::optional<WorkError> misuse_;
-  std::map<std::string, std::optional<WorkError>> savepoints_;  // failure_ when each was set.
+  std::map<std::string, Saved> savepoints_;
   bool nested_ = false;
   bool nested_work_ = false;
   bool lost_ = false;

@@ -10,6 +10,7 @@
 #include <optional>
 #include <pqxx/pqxx>
 #include <string>
+#include <thread>
 #include <utility>
 #include <vector>
 
@@ -125,6 +126,7 @@ class PqxxGuard final : public SessionGuard {
           "the PqxxSession is not in an active Assent transaction: pass it to Begin, Run or Enlist "
           "first");
     }
+    user_ = std::this_thread::get_id();
     return *work_;
   }
 
@@ -194,13 +196,46 @@ class PqxxGuard final : public SessionGuard {
   bool needs_commit_trap() const override { return true; }
 
   std::optional<WorkError> Seal() override {
-    if (working_.exchange(false)) work_->Seal();
+    if (!working_.exchange(false)) return std::nullopt;
+    work_->Seal();
+    if (calls_.has_value() && !crossed_call_) {
+      try {
+        crossed_call_ = Execute("SHOW assent.calls") != std::to_string(*calls_);
+      } catch (const pqxx::sql_error& error) {
+        if (error.sqlstate() != kInFailedTransaction) throw;
+      }
+    }
+    if (crossed_call_) return RollbackAcrossCallError();
     return std::nullopt;
+  }
+
+  // The server counts the calls in a setting, which a rollback to a savepoint restores.
+  std::optional<WorkError> NoteCall() override {
+    const std::thread::id user = user_;
+    if (!working_ || user == std::thread::id()) return std::nullopt;
+    if (user != std::this_thread::get_id()) {
+      return MisuseError(
+          "another thread has last used the PqxxSession: call StartCall on that thread, and pass "
+          "the OutgoingCall to this one");
+    }
+    try {
+      const auto count = work_->exec(kCountCall)[0][0].as<uint64_t>();
+      crossed_call_ = crossed_call_ || (calls_.has_value() && count != *calls_ + 1);
+      calls_ = count;
+      return std::nullopt;
+    } catch (const pqxx::usage_error&) {
+      return MisuseError(
+          "a pqxx::subtransaction, stream or pipeline is open, and can't contain a call to another "
+          "service: end it before StartCall, or use Scope::Nest");
+    }
   }
 
   std::optional<WorkError> Suspend(bool /*undo*/) override { return Seal(); }
   void Resume() override {
     work_ = &works_[branches_++ % works_.size()].emplace(connection_);
+    user_ = std::thread::id();
+    calls_.reset();
+    crossed_call_ = false;
     working_ = true;
   }
 
@@ -224,6 +259,11 @@ class PqxxGuard final : public SessionGuard {
   }
 
  private:
+  static constexpr const char* kInFailedTransaction = "25P02";
+  static constexpr const char* kCountCall =
+      "SELECT set_config('assent.calls', "
+      "(concat('0', current_setting('assent.calls', true))::bigint + 1)::text, true)";
+
   template <typename Kind>
   static bool Is(const std::exception& error) {
     return dynamic_cast<const Kind*>(&error) != nullptr;
@@ -237,6 +277,9 @@ class PqxxGuard final : public SessionGuard {
   uint64_t notices_ = 0;
   PqxxWork* work_ = nullptr;
   std::atomic<bool> working_ = false;
+  std::atomic<std::thread::id> user_;  // The last caller of work(), if any.
+  std::optional<uint64_t> calls_;      // The server's count after the last NoteCall.
+  bool crossed_call_ = false;
   bool snapshot_ = false;
   bool made_read_only_ = false;
   bool overrode_default_ = false;  // The application has turned a read-only default off.

@@ -382,6 +382,23 @@ std::optional<WorkError> FirstEscape(const AppBranches& branches) {
   return std::nullopt;
 }
 
+std::optional<WorkError> NoteCall(const AppBranches& branches) {
+  for (const auto& branch : branches) {
+    SessionGuard* guard = branch->session().guard();
+    if (guard == nullptr) continue;
+    std::optional<WorkError> error;
+    try {
+      error = guard->NoteCall();
+    } catch (const std::exception& thrown) {
+      error = guard->Classify(thrown).value_or(MisuseError(thrown.what()));
+    }
+    if (!error) continue;
+    error->resource = branch->resource();
+    return error;
+  }
+  return std::nullopt;
+}
+
 std::optional<WorkFailure> BeginAll(SessionThreads& threads, const AppBranches& branches) {
   for (const auto& branch : branches) branch->Admit();
   if (auto refusal = FirstFailure(branches)) {

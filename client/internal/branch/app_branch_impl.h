@@ -161,6 +161,9 @@ std::optional<WorkFailure> FirstFailure(const AppBranches& branches);
 
 std::optional<WorkError> FirstEscape(const AppBranches& branches);
 
+// Calls SessionGuard::NoteCall for each branch, and returns the first refusal.
+std::optional<WorkError> NoteCall(const AppBranches& branches);
+
 // Begins those sessions at the same time. The first failure.
 std::optional<WorkFailure> BeginAll(SessionThreads& threads, const AppBranches& branches);
 
