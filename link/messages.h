@@ -74,7 +74,15 @@ struct AgentHello {
   bool checks_history = false;
   std::string client_address{};  // Of its BranchService; empty if unknown.
   bool manages_outboxes = false;
+  bool takes_partial_grants = false;
+  // Set by the coordinator: the resources that it has removed from this hello for lack of a grant.
+  std::vector<std::string> withheld{};
 };
+
+inline std::string WhyWithheld(const std::string& resource) {
+  return "the access policy does not grant it to this agent: add \"" + resource +
+         "\" to `resources` in the agent's section, and run assentctl policy apply";
+}
 
 struct GroupIdentity {
   std::string cluster;
@@ -105,6 +113,7 @@ struct AgentWelcome {
   bool takes_lock_waits = false;
   uint32_t groups = 1;  // So many there are at that node, each with a link of its own.
   access::PolicyRecord policy{};
+  std::vector<std::string> withheld{};  // As in AgentHello.
 };
 
 // ---- What an agent says, in one message or several ----------------------------------------------

@@ -177,6 +177,7 @@ AgentHello FromProto(const v1::Hello& hello, std::string peer) {
   made.isolates = hello.isolates();
   made.checks_history = hello.checks_history();
   made.manages_outboxes = hello.manages_outboxes();
+  made.takes_partial_grants = hello.takes_partial_grants();
   made.recalls_votes = hello.recalls_votes();
   return made;
 }
@@ -204,6 +205,7 @@ v1::CoordinatorMessage ToProto(const AgentWelcome& welcome) {
   FillLeadership(welcome.leadership, to->mutable_leadership());
   to->set_node_id(welcome.node_id);
   to->set_takes_lock_waits(welcome.takes_lock_waits);
+  to->mutable_withheld()->Assign(welcome.withheld.begin(), welcome.withheld.end());
   if (welcome.groups > 1) to->set_groups(welcome.groups);
   FillMembers(welcome.members, to->mutable_members());
   if (welcome.policy.version != 0) FillPolicy(welcome.policy, to->mutable_policy());
@@ -485,6 +487,7 @@ v1::Hello ToProto(const AgentHello& hello) {
   made.set_isolates(hello.isolates);
   made.set_checks_history(hello.checks_history);
   made.set_manages_outboxes(hello.manages_outboxes);
+  made.set_takes_partial_grants(hello.takes_partial_grants);
   made.set_recalls_votes(hello.recalls_votes);
   made.set_cluster_uuid(hello.cluster_uuid);
   made.set_group_incarnation(hello.group_incarnation);
@@ -587,7 +590,8 @@ AgentWelcome FromProto(const v1::Welcome& welcome) {
           .node_id = welcome.node_id(),
           .takes_lock_waits = welcome.takes_lock_waits(),
           .groups = std::max(welcome.groups(), 1u),
-          .policy = ReadPolicy(welcome.policy())};
+          .policy = ReadPolicy(welcome.policy()),
+          .withheld = {welcome.withheld().begin(), welcome.withheld().end()}};
 }
 
 void Add(const AgentInput& said, v1::AgentMessage* message) {

@@ -79,7 +79,8 @@ int ServeUntilTold(const std::function<void()>& on_hangup, const std::function<v
   }
 }
 
-bool RereadOptions(const OptionSet& running, OptionSet& fresh, int argc, char** argv) {
+bool RereadOptions(const OptionSet& running, OptionSet& fresh, int argc, char** argv,
+                   const std::set<std::string>& own_tables) {
   const ParseResult read = fresh.ParseProcess(argc, argv);
   for (const std::string& problem : read.problems) {
     LogError("options_refused", {{"problem", problem}});
@@ -95,7 +96,9 @@ bool RereadOptions(const OptionSet& running, OptionSet& fresh, int argc, char** 
   values.erase("log_level");
   LogInfo("options_read_again", {{"log_level", level}});
   for (const auto& [name, value] : values) {
-    if (value.first != value.second) LogWarning("option_needs_restart", {{"name", name}});
+    if (value.first == value.second || own_tables.contains(name.substr(0, name.find('['))))
+      continue;
+    LogWarning("option_needs_restart", {{"name", name}});
   }
   return true;
 }

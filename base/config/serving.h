@@ -2,6 +2,8 @@
 #pragma once
 
 #include <functional>
+#include <set>
+#include <string>
 
 namespace assent {
 
@@ -18,7 +20,9 @@ int ServeUntilTold(const std::function<void()>& on_hangup,
 
 // For `on_hangup`: parses all sources again into `fresh`, which defines the same options as
 // `running`. Applies log_level, and logs other changes as needing a restart. If the configuration
-// is invalid, logs the problems, changes nothing and returns false.
-bool RereadOptions(const OptionSet& running, OptionSet& fresh, int argc, char** argv);
+// is invalid, logs the problems, changes nothing and returns false. The caller handles the changes
+// in `own_tables`.
+bool RereadOptions(const OptionSet& running, OptionSet& fresh, int argc, char** argv,
+                   const std::set<std::string>& own_tables = {});
 
 }  // namespace assent

@@ -32,6 +32,8 @@ struct DestinationSettings {
   std::string tls_key_file;
   uint32_t concurrency = 16;  // webhook: requests in flight.
   Milliseconds timeout{10'000};
+
+  bool operator==(const DestinationSettings&) const = default;
 };
 
 // Not thread-safe, except for Interrupt. It connects when needed, and reconnects after a failure.

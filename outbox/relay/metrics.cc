@@ -3,12 +3,20 @@
 namespace assent::outbox {
 
 DestinationMetrics& Metrics::Of(const std::string& resource, const std::string& destination) {
-  const auto known = all_.find({resource, destination});
-  return known != all_.end() ? known->second : all_[{resource, destination}];
+  MutexLock lock(mutex_);
+  return all_[{resource, destination}];
+}
+
+void Metrics::Show(std::set<Names> destinations) {
+  MutexLock lock(mutex_);
+  for (const Names& names : destinations) all_.try_emplace(names);
+  shown_ = std::move(destinations);
 }
 
 void Metrics::Expose(metrics::Page& page) const {
-  for (const auto& [names, one] : all_) {
+  MutexLock lock(mutex_);
+  for (const Names& names : shown_) {
+    const DestinationMetrics& one = all_.at(names);
     const metrics::Labels labels{{"resource", names.first}, {"destination", names.second}};
     page.Gauges("assent_outbox_up",
                 "1 if the agent has recently read the backlog of a destination.")

@@ -2,11 +2,13 @@
 #pragma once
 
 #include <map>
+#include <set>
 #include <string>
 #include <utility>
 
 #include "base/metrics/counter.h"
 #include "base/metrics/page.h"
+#include "base/mutex.h"
 
 namespace assent::outbox {
 
@@ -20,14 +22,22 @@ struct DestinationMetrics {
   metrics::Counter unavailable;
 };
 
-// Thread-safe once Of has been called for every destination.
+// Thread-safe.
 class Metrics {
  public:
-  DestinationMetrics& Of(const std::string& resource, const std::string& destination);
-  void Expose(metrics::Page& page) const;
+  using Names = std::pair<std::string, std::string>;  // The resource and the destination.
+
+  // The result is valid as long as this object.
+  DestinationMetrics& Of(const std::string& resource, const std::string& destination)
+      EXCLUDES(mutex_);
+  // Expose lists only these destinations.
+  void Show(std::set<Names> destinations) EXCLUDES(mutex_);
+  void Expose(metrics::Page& page) const EXCLUDES(mutex_);
 
  private:
-  std::map<std::pair<std::string, std::string>, DestinationMetrics> all_;
+  mutable Mutex mutex_;
+  std::map<Names, DestinationMetrics> all_ GUARDED_BY(mutex_);
+  std::set<Names> shown_ GUARDED_BY(mutex_);
 };
 
 }  // namespace assent::outbox

@@ -19,6 +19,7 @@
 #include "base/tls/names.h"
 #include "participant-agent/server/config/options.h"
 #include "participant-agent/server/config/passwords.h"
+#include "participant-agent/server/config/reload.h"
 #include "participant-agent/server/config/resource_url.h"
 #include "participant-agent/server/database/replica_router.h"
 #include "participant-agent/server/server.h"
@@ -123,13 +124,20 @@ int main(int argc, char** argv) {
     return 1;
   }
   LogInfo("ready", {{"agent", options.agent_id}, {"listen", options.listen}});
+  agent::Options running = options;
   const auto reload = [&] {
     agent::Options options_now;
     OptionSet set_now("assent-agent", "");
     agent::AddOptions(set_now, &options_now);
-    if (RereadOptions(set, set_now, argc, argv)) passwords.Reload(options_now.resources);
+    if (!RereadOptions(set, set_now, argc, argv, {"resource", "destination", "service"})) return;
+    running = agent::Reloaded(running, options_now);
+    passwords.Reload(running.resources);
+    (*server)->Reload(running);
   };
-  const int got = ServeUntilTold(reload, [&] { passwords.Renew(); });
+  const int got = ServeUntilTold(reload, [&] {
+    passwords.Renew();
+    (*server)->RenewSecrets(running);
+  });
   LogInfo("stopping", {{"signal", got}});
   signal(SIGALRM, [](int) { _exit(0); });
   alarm(kExitSecondsMax);

@@ -52,12 +52,17 @@ Server::Server(const Options& options, std::unique_ptr<Journal> journal,
     return std::make_unique<DatabaseThreads>(
         options_, resource.name,
         Gated(Measured(outboxes_->Extend(resource, factory(resource, cluster)), metrics)), inbox_,
-        result_memory_, [&](adapters::ResourceManager& manager, std::function<void()> probe_soon) {
+        result_memory_,
+        [this, resource](adapters::ResourceManager& manager, std::function<void()> probe_soon) {
           return outboxes_->Start(resource, manager, inbox_, std::move(probe_soon));
         });
   };
   driver_ = std::make_unique<Driver>(options_, *journal_, clock_, std::move(reach), inbox_);
   driver_->GuardWith(guard_);
+  driver_->CloseDatabasesWith([this](const std::string& name, std::unique_ptr<Database> database) {
+    removed_databases_.Dispose(std::move(database),
+                               [this, name] { inbox_.PostAndWake(ResourceClosed{name}); });
+  });
   driver_->RunBatchesWith(
       [this, on = RunsBatches(options)](const link::BatchPart& part, const auto& done) {
         // A part without statements only opens a snapshot.
@@ -105,6 +110,16 @@ Result<std::unique_ptr<Server>> Server::Start(const Options& options, ManagerFac
   server->driver_->CheckSelfWith([own = server.get()] { return own->LookAtSelf(); });
   server->driver_thread_ = std::thread([driver = server->driver_.get()] { driver->Run(); });
   return server;
+}
+
+void Server::Reload(const Options& options) {
+  RenewSecrets(options);
+  inbox_.PostAndWake(ResourcesConfigured{WithServiceResources(options).resources});
+}
+
+void Server::RenewSecrets(const Options& options) {
+  const Receivers::Changes changes = outboxes_->Reload(options);
+  for (const std::string& name : changes.resources) inbox_.PostAndWake(DestinationsChanged{name});
 }
 
 Status Server::Listen(std::shared_ptr<grpc::ServerCredentials> credentials) {
@@ -164,6 +179,7 @@ Status Server::ListenForVoters(std::shared_ptr<grpc::ServerCredentials> credenti
 Status Server::OpenPages() {
   if (http::IsOff(options_.http_listen)) return Ok();
   auto health = [this] { return http::HealthReply(driver_->metrics().WhyNotServing()); };
+  auto ready = [this] { return http::HealthReply(driver_->metrics().WhyNotReady()); };
   auto scrape = [this]() -> http::Reply {
     metrics::Page page;
     driver_->metrics().Expose(page);
@@ -178,12 +194,13 @@ Status Server::OpenPages() {
     guard_.Expose(page);
     return {.content_type = metrics::kTextFormat, .body = page.Text()};
   };
-  auto pages = http::Server::Start({.option = "http_listen",
-                                    .address = options_.http_listen,
-                                    .tls = options_.tls,
-                                    .idle_timeout = options_.http_idle_timeout,
-                                    .guard = &guard_},
-                                   {{"/healthz", health}, {"/metrics", scrape}});
+  auto pages =
+      http::Server::Start({.option = "http_listen",
+                           .address = options_.http_listen,
+                           .tls = options_.tls,
+                           .idle_timeout = options_.http_idle_timeout,
+                           .guard = &guard_},
+                          {{"/healthz", health}, {"/readyz", ready}, {"/metrics", scrape}});
   if (!pages.ok()) return pages.status();
   pages_ = std::move(*pages);
   return Ok();

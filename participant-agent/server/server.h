@@ -17,6 +17,7 @@
 #include "base/types/checkup.h"
 #include "http-api/server.h"
 #include "participant-agent/server/api/grpc_services.h"
+#include "participant-agent/server/database/disposer.h"
 #include "participant-agent/server/driver/driver.h"
 #include "participant-agent/server/links/links.h"
 #include "participant-agent/server/links/voter_links.h"
@@ -42,6 +43,12 @@ class Server {
   // are recovered at the next start.
   ~Server();
 
+  // Applies the resources, destinations and services of `options`, and reads their secrets. The
+  // other options must be those of Start. Call it from one thread.
+  void Reload(const Options& options);
+  // Only reads the secrets again.
+  void RenewSecrets(const Options& options);
+
   // The port that was bound; 1 for a unix socket.
   int port() const { return port_->number(); }
 
@@ -62,6 +69,7 @@ class Server {
   ResultMemory result_memory_;
   const std::unique_ptr<Outboxes> outboxes_;
   std::unique_ptr<Driver> driver_;
+  Disposer removed_databases_;
   std::unique_ptr<VoterLinks> voter_links_;
   BranchServiceImpl service_{{inbox_, guard_}};
   VoterServiceImpl voter_service_{{inbox_, guard_}};

@@ -25,9 +25,10 @@ using ::testing::HasSubstr;
 
 class MeasuredManagerTest : public ::testing::Test {
  protected:
-  MeasuredManagerTest()
-      : metrics_({"orders_pg"}, 8),
-        manager_(Measured(database_.MakeManager("test", "orders_pg"), metrics_.Of("orders_pg"))) {}
+  MeasuredManagerTest() : metrics_(8) {
+    metrics_.Add("orders_pg");
+    manager_ = Measured(database_.MakeManager("test", "orders_pg"), metrics_.Of("orders_pg"));
+  }
 
   Gid NextGid() {
     return {.gtrid = {.cluster = "test", .incarnation = 1, .group = 0, .epoch = 5, .seq = ++seq_},

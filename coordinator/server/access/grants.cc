@@ -35,6 +35,24 @@ Status CheckGrants(const access::Permit& permit, FinishJoinCall& call) {
   return Ok();
 }
 
+AgentHello WithGrantedResources(const access::Permit& permit, AgentHello hello) {
+  constexpr size_t kWithheldMax = 100;  // No agent has more resources.
+  if (!hello.takes_partial_grants || !permit.enforced() || !permit.CheckRole().ok()) return hello;
+  std::vector<std::string> granted;
+  std::vector<std::string> withheld;
+  for (const std::string& name : hello.configured) {
+    const bool denied = IsResourceName(name) && !permit.CheckServes(name).ok();
+    (denied ? withheld : granted).push_back(name);
+  }
+  if (granted.empty() || withheld.size() > kWithheldMax) return hello;
+  std::erase_if(hello.resources, [&](const ServedResource& served) {
+    return std::ranges::count(withheld, served.name) > 0;
+  });
+  hello.configured = std::move(granted);
+  hello.withheld = std::move(withheld);
+  return hello;
+}
+
 Status CheckAgent(const access::Permit& permit, const AgentHello& hello) {
   if (Status role = permit.CheckRole(); !role.ok()) return role;
   if (Status id = permit.CheckAgentId(hello.agent_id); !id.ok()) return id;

@@ -33,6 +33,9 @@ inline Status CheckGrants(const access::Permit& permit, ListLocksCall& call) {
   return permit.IsService() ? permit.CheckLock(call.prefix) : Ok();
 }
 
+// The hello without the resources that the agent may not serve, so that it can serve the others.
+// Unchanged if there are no others, or if the agent is too old to learn of the removal.
+AgentHello WithGrantedResources(const access::Permit& permit, AgentHello hello);
 // The role, the id and the resources of an agent.
 Status CheckAgent(const access::Permit& permit, const AgentHello& hello);
 // Drops the reports about branches on resources that the agent may not serve.

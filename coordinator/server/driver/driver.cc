@@ -375,7 +375,8 @@ void Driver::On(LinkOpened& event) {
                            .leadership = {node_.term(), node_.Ready(), node_.next_seq()},
                            .members = node_.NodesToDial(),
                            .takes_lock_waits = true,
-                           .policy = std::move(policy)});
+                           .policy = std::move(policy),
+                           .withheld = event.hello.withheld});
   if (AgentRegistry::Link* link = node_.agents().Find(event.link)) {
     histories_.LinkOpened(*link);
     live_.ResumeWith(*link);

@@ -40,7 +40,7 @@ void AgentLink::HearHello(const v1::AgentMessage* first) {
     return;
   }
   LinkOpened opened{.link = id_,
-                    .hello = hello_,
+                    .hello = granted_,
                     .outbox = shared_from_this(),
                     .reply = [self = shared_from_this()](Answer<AgentWelcome> answer) {
                       self->Answered(std::move(answer));
@@ -53,8 +53,9 @@ void AgentLink::HearHello(const v1::AgentMessage* first) {
 Status AgentLink::Authorize() {
   const uint64_t version = shared_.guard.version();
   permit_ = shared_.guard.For(identity_, access::RuleOf("Connect"));
+  granted_ = WithGrantedResources(permit_, hello_);
   // A hello without an id is refused as invalid.
-  Status allowed = hello_.agent_id.empty() ? permit_.CheckRole() : CheckAgent(permit_, hello_);
+  Status allowed = hello_.agent_id.empty() ? permit_.CheckRole() : CheckAgent(permit_, granted_);
   if (allowed.ok()) policy_version_ = version;
   return allowed;
 }
@@ -73,7 +74,10 @@ void AgentLink::Answered(Answer<AgentWelcome> answer) {
 bool AgentLink::Hear(const v1::AgentMessage& message) {
   heard_.store(shared_.clock.Now(), std::memory_order_relaxed);
   shared_.metrics.Received(message);
-  if (shared_.guard.version() != policy_version_ && !Authorize().ok()) return false;
+  if (shared_.guard.version() != policy_version_) {
+    const std::vector<std::string> withheld = granted_.withheld;
+    if (!Authorize().ok() || granted_.withheld != withheld) return false;
+  }
   link::ReadInput read = link::FromProto(message);
   if (permit_.has_policy()) DropUngranted(permit_, &read.input);
   for (const std::string& problem : read.problems) {

@@ -42,7 +42,7 @@ class AgentLink : public AgentOutbox, public std::enable_shared_from_this<AgentL
   virtual void Welcome(v1::CoordinatorMessage welcome) = 0;
   virtual void Refuse(grpc::Status why) = 0;
   // Handles a message after the welcome. False if the driver has stopped, or a new policy denies
-  // the agent.
+  // the agent or changes its resources.
   bool Hear(const v1::AgentMessage& message);
   // Call after the last incoming message.
   void TellClosed() const { driver_.load()->Post(LinkClosed{id_}); }
@@ -52,7 +52,7 @@ class AgentLink : public AgentOutbox, public std::enable_shared_from_this<AgentL
   const LinkShared& shared() const { return shared_; }
 
  private:
-  // Checks the hello against the current policy.
+  // Checks the hello against the current policy, and sets granted_.
   Status Authorize();
   void Answered(Answer<AgentWelcome> answer);
 
@@ -65,6 +65,7 @@ class AgentLink : public AgentOutbox, public std::enable_shared_from_this<AgentL
 
   // For the reader.
   AgentHello hello_;
+  AgentHello granted_;           // The driver gets this one.
   uint64_t policy_version_ = 0;  // Of the last successful Authorize.
   access::Permit permit_;
 };

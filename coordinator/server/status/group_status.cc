@@ -57,6 +57,7 @@ void NoteServers(const Node& node, const AgentRegistry::Link& link,
                  std::map<std::string, ResourceStatusView>* resources) {
   const std::string& agent = link.hello.agent_id;
   std::map<std::string, std::string> troubles = link.troubles;
+  for (const std::string& name : link.hello.withheld) troubles[name] = link::WhyWithheld(name);
   for (const auto& [name, server] : link.servers) {
     ResourceStatusView& resource = (*resources)[name];
     if (server.standing == Standing::kRefused) {

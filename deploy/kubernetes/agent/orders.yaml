@@ -93,13 +93,13 @@ spec:
           ports:
             - {name: grpc, containerPort: 7410}
             - {name: pages, containerPort: 7412}
-          # Ready when the databases are reachable and the agent is registered with the leader.
+          # Ready when the agent is registered with the leader, even if a database is down.
           readinessProbe:
             # The kubelet's HTTP probes have no client certificate, so curl presents the pod's.
             exec:
               command: [curl, --silent, --show-error, --fail, --max-time, "3",
                         --cacert, /etc/assent/tls/ca.crt, --cert, /etc/assent/tls/tls.crt,
-                        --key, /etc/assent/tls/tls.key, "https://127.0.0.1:7412/healthz"]
+                        --key, /etc/assent/tls/tls.key, "https://127.0.0.1:7412/readyz"]
             timeoutSeconds: 4
             periodSeconds: 5
           resources:

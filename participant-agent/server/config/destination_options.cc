@@ -169,6 +169,7 @@ Options WithServiceResources(Options options) {
     ResourceOptions resource =
         *std::ranges::find(options.resources, service.resource, &ResourceOptions::name);
     resource.service_of = std::exchange(resource.name, service.settings.name);
+    resource.try_bytes_max = service.message_bytes_max;
     resource.replicas.clear();
     resource.watched_replicas.clear();
     options.resources.push_back(std::move(resource));

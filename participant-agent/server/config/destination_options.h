@@ -20,6 +20,8 @@ struct DestinationOptions {
   std::string secret_file;
   std::string secret_env;
   uint32_t message_bytes_max = 512 << 10;
+
+  bool operator==(const DestinationOptions&) const = default;
 };
 
 void AddDestinationOptions(OptionSet& set, Options* options);

@@ -40,8 +40,20 @@ struct ResourceOptions {
   std::string url_password{};
   std::map<std::string, std::string> url_parameters{};
   std::vector<std::string> url_unused{};
-  std::string service_of{};  // For the resource of a [[service]]: the one that it is a copy of.
+  std::string service_of{};    // For the resource of a [[service]]: the one that it is a copy of.
+  uint32_t try_bytes_max = 0;  // For such a resource: the service's message_bytes_max.
+
+  bool operator==(const ResourceOptions&) const = default;
 };
+
+// Whether they differ at most in the password or its source.
+inline bool AreEqualButForPassword(ResourceOptions a, ResourceOptions b) {
+  for (ResourceOptions* one : {&a, &b}) {
+    one->url = one->url_env = one->url_password = one->password_file = one->password_env = "";
+    one->url_unused.clear();
+  }
+  return a == b;
+}
 
 struct Options : CommonOptions {
   Options() : CommonOptions{.listen = "127.0.0.1:7410", .http_listen = "127.0.0.1:7412"} {}

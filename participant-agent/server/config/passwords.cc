@@ -6,15 +6,14 @@
 
 namespace assent::agent {
 
-Passwords::Passwords(const std::vector<ResourceOptions>& resources) {
-  for (const ResourceOptions& resource : resources) {
-    const Result<std::string> text = ReadPassword(resource);
-    logins_.emplace(resource.name, Login{.source = resource, .password = text.ok() ? *text : ""});
-  }
+adapters::Password Passwords::Of(const std::string& resource) const {
+  MutexLock lock(mutex_);
+  return logins_.at(resource).password;
 }
 
 void Passwords::Renew() {
   for (auto& [name, login] : logins_) {
+    if (!login.configured) continue;
     Result<std::string> text = ReadPassword(login.source);
     const std::string error = text.ok() ? "" : text.status().message();
     if (std::exchange(login.error, error) != error && !text.ok()) {
@@ -26,17 +25,19 @@ void Passwords::Renew() {
   }
 }
 
-void Passwords::Reload(const std::vector<ResourceOptions>& reloaded) {
-  for (const ResourceOptions& now : reloaded) {
-    const auto login = logins_.find(now.name);
-    if (login == logins_.end()) continue;
-    ResourceOptions& source = login->second.source;
-    if (now.url_parameters != source.url_parameters) {
-      LogWarning("option_needs_restart", {{"name", "url"}, {"resource", now.name}});
+void Passwords::Reload(const std::vector<ResourceOptions>& resources) {
+  for (auto& [name, login] : logins_) login.configured = false;
+  for (const ResourceOptions& resource : resources) {
+    const auto known = logins_.find(resource.name);
+    if (known != logins_.end() && AreEqualButForPassword(known->second.source, resource)) {
+      known->second.source = resource;
+      known->second.configured = true;
+      continue;
     }
-    const bool same_login =
-        now.host == source.host && now.port == source.port && now.user == source.user;
-    if (same_login && !now.url_password.empty()) source.url_password = now.url_password;
+    // A removed resource with this name may still have sessions, which keep their own password.
+    const Result<std::string> text = ReadPassword(resource);
+    MutexLock lock(mutex_);
+    logins_[resource.name] = {.source = resource, .password = text.ok() ? *text : ""};
   }
   Renew();
 }

@@ -7,7 +7,7 @@ namespace assent::agent {
 DatabaseThreads::DatabaseThreads(const Options& options, const std::string& resource,
                                  std::unique_ptr<adapters::ResourceManager> manager,
                                  EventInbox& driver, ResultMemory& memory,
-                                 const OutboxFactory& start_outbox)
+                                 OutboxFactory start_outbox)
     : manager_(std::move(manager)),
       sessions_(*manager_, driver, memory, options.sessions_max),
       finishers_(*manager_, driver, options.finish_sessions),
@@ -22,7 +22,15 @@ DatabaseThreads::DatabaseThreads(const Options& options, const std::string& reso
       address_(*manager_, Duration(options.address_check_interval)),
       watcher_(resource, *manager_, driver, losses_, finishers_,
                Duration(options.recovery_scan_interval)),
-      outbox_(start_outbox(*manager_, [this] { ProbeSoon(); })) {}
+      start_outbox_(std::move(start_outbox)),
+      outbox_(start_outbox_(*manager_, [this] { ProbeSoon(); })) {}
+
+// The two overlap like the outboxes of two agents.
+void DatabaseThreads::RenewOutbox() {
+  outbox_->Stop();
+  replaced_outboxes_.Dispose(
+      std::exchange(outbox_, start_outbox_(*manager_, [this] { ProbeSoon(); })));
+}
 
 void DatabaseThreads::Stop() {
   outbox_->Stop();

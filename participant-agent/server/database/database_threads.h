@@ -12,6 +12,7 @@
 #include "participant-agent/server/config/options.h"
 #include "participant-agent/server/database/address_watcher.h"
 #include "participant-agent/server/database/branch_lookup_worker.h"
+#include "participant-agent/server/database/disposer.h"
 #include "participant-agent/server/database/finish_pool.h"
 #include "participant-agent/server/database/guard_keeper.h"
 #include "participant-agent/server/database/history_checker.h"
@@ -35,7 +36,7 @@ class DatabaseThreads final : public Database {
   // `driver` and `memory` must outlive it.
   DatabaseThreads(const Options& options, const std::string& resource,
                   std::unique_ptr<adapters::ResourceManager> manager, EventInbox& driver,
-                  ResultMemory& memory, const OutboxFactory& start_outbox);
+                  ResultMemory& memory, OutboxFactory start_outbox);
 
   Session* Acquire() override {
     finishers_.MakeWay();
@@ -98,6 +99,7 @@ class DatabaseThreads final : public Database {
   }
 
   Outbox* outbox() override { return outbox_.get(); }
+  void RenewOutbox() override;
   void ProbeSoon() override { watcher_.ProbeSoon(); }
 
   void AskAllNow() override { watcher_.AskAllNow(); }
@@ -121,7 +123,9 @@ class DatabaseThreads final : public Database {
   LossReview losses_;
   AddressWatcher address_;
   ResourceWatcher watcher_;
-  const std::unique_ptr<Outbox> outbox_;
+  const OutboxFactory start_outbox_;
+  std::unique_ptr<Outbox> outbox_;
+  Disposer replaced_outboxes_;
 };
 
 }  // namespace assent::agent

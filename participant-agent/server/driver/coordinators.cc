@@ -26,7 +26,8 @@ void Coordinators::DialWith(Dialler& dialler) {
   for (const std::string& target : options_.coordinators) Dial(target);
 }
 
-void Coordinators::SendHello(std::vector<link::ServedResource> served, bool checks_history) {
+void Coordinators::SendHello(std::vector<std::string> configured,
+                             std::vector<link::ServedResource> served, bool checks_history) {
   hello_due_.reset();
   hello_ = {.agent_id = options_.agent_id,
             .incarnation = journal_.agent_incarnation(),
@@ -36,6 +37,7 @@ void Coordinators::SendHello(std::vector<link::ServedResource> served, bool chec
             .voter_address =
                 options_.voter_address.empty() ? options_.voter_listen : options_.voter_address,
             .inspects = true,
+            .configured = std::move(configured),
             .queries = true,
             .overrules = true,
             .makes_tables = true,
@@ -47,10 +49,8 @@ void Coordinators::SendHello(std::vector<link::ServedResource> served, bool chec
             .isolates = true,
             .checks_history = checks_history,
             .client_address = options_.advertise,
-            .manages_outboxes = true};
-  for (const ResourceOptions& resource : options_.resources) {
-    hello_.configured.push_back(resource.name);
-  }
+            .manages_outboxes = true,
+            .takes_partial_grants = true};
   if (bound()) {
     hello_.cluster_uuid = journal_.pin()->uuid;
     hello_.group_incarnation = journal_.pin()->group_incarnation;
@@ -75,6 +75,7 @@ const Peer* Coordinators::Accept(const LinkWelcomed& event, bool serving) {
                       {"term", event.welcome.leadership.term},
                       {"leader", event.welcome.leadership.leader}});
   peer.takes_lock_waits = event.welcome.takes_lock_waits;
+  peer.withheld = event.welcome.withheld;
   peer.leader = false;  // Reports are repeated even to the same leader.
   return &peer;
 }

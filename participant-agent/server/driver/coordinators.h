@@ -16,6 +16,9 @@
 
 namespace assent::agent {
 
+// How long a hello waits for probes, so that it usually lists every resource at once.
+inline constexpr auto kProbeTimeout = std::chrono::seconds(2);
+
 // One coordinator group at one node. Read-only outside Coordinators; never destroyed before it.
 struct Peer {
   CoordinatorLink* link = nullptr;
@@ -25,6 +28,7 @@ struct Peer {
   bool leader = false;
   uint64_t term = 0;
   bool takes_lock_waits = false;
+  std::vector<std::string> withheld;  // As in AgentWelcome.
   AgentInput out;
 };
 
@@ -42,7 +46,8 @@ class Coordinators {
 
   void DialWith(Dialler& dialler);
   // Restarts every link with a new hello.
-  void SendHello(std::vector<link::ServedResource> served, bool checks_history);
+  void SendHello(std::vector<std::string> configured, std::vector<link::ServedResource> served,
+                 bool checks_history);
   void DeferHello(MonotonicTime until) { hello_due_ = until; }
   std::optional<MonotonicTime> hello_due() const { return hello_due_; }
 

@@ -1,6 +1,7 @@
 #include "participant-agent/server/driver/driver.h"
 
 #include <algorithm>
+#include <type_traits>
 #include <utility>
 
 #include "participant-agent/core/branch_rules.h"
@@ -10,14 +11,14 @@ namespace {
 
 // How often an idle driver checks for silent links.
 constexpr auto kTick = std::chrono::milliseconds(500);
-// How long the hello waits for probes, so that it usually lists every resource at once.
-constexpr auto kProbeTimeout = std::chrono::seconds(2);
 
-std::vector<std::string> NamesOf(const std::vector<ResourceOptions>& resources) {
-  std::vector<std::string> names;
-  for (const ResourceOptions& resource : resources) names.push_back(resource.name);
-  return names;
-}
+// The events that a database's threads post under the name of its resource.
+template <typename E, typename... Listed>
+constexpr bool kIsAnyOf = (std::is_same_v<E, Listed> || ...);
+template <typename E>
+constexpr bool kIsOfResource = kIsAnyOf<E, LooksDone, RoleChecked, LocksRead, SessionsRead,
+                                        ResourceProbed, ResourceUnreachable, ResourceListed,
+                                        BranchesMissing, OutboxChecked, DestinationsChanged>;
 
 }  // namespace
 
@@ -26,7 +27,7 @@ Driver::Driver(const Options& options, Journal& journal, const Clock& clock,
     : journal_(journal),
       clock_(clock),
       inbox_(inbox),
-      metrics_(NamesOf(options.resources), options.sessions_max),
+      metrics_(options.sessions_max),
       log_(clock),
       coordinators_(options, journal, clock, log_, metrics_),
       resources_(options, journal, clock, log_, metrics_, std::move(factory)),
@@ -53,7 +54,7 @@ void Driver::Run() {
 
 void Driver::Begin() {
   if (coordinators_.bound()) {
-    StartResources();
+    changes_.Start();
   } else {
     SendHello();  // Without resources, to learn which cluster this is.
   }
@@ -61,7 +62,14 @@ void Driver::Begin() {
 
 MonotonicTime Driver::Round(std::vector<Event> events) {
   for (Event& event : events) {
-    std::visit([this](auto& e) { On(e); }, event);
+    std::visit(
+        [this]<typename E>(E& e) {
+          if constexpr (kIsOfResource<E>) {
+            if (resources_.Find(e.resource) == nullptr) return;  // It has been removed.
+          }
+          On(e);
+        },
+        event);
   }
   const MonotonicTime now = clock_.Now();
   while (const std::optional<Timer> timer = timers_.PopDue(now)) Fire(*timer);
@@ -72,6 +80,7 @@ MonotonicTime Driver::Round(std::vector<Event> events) {
   sessions_.Tick(now);
   policy_.Tick(now);
   owners_.Tick(now);
+  changes_.Tick(now);
   seats_.Flush();
   if (const auto due = coordinators_.hello_due(); due && now >= *due) SendHello();
   coordinators_.Tick(now);
@@ -111,14 +120,10 @@ void Driver::Shutdown() {
   journal_.Close();
 }
 
-void Driver::StartResources() {
-  coordinators_.DeferHello(clock_.Now() + kProbeTimeout);
-  resources_.Start();
-}
-
 void Driver::SetLeadership(const Peer& peer, const link::LeadershipNews& leadership) {
   if (!coordinators_.SetLeadership(peer.link, leadership)) return;
   policy_.OnLeader(peer);
+  changes_.OnNewLeader(peer);
   branches_.OnNewLeader(peer);
   recovery_.OnNewLeader(peer);
   sessions_.OnNewLeader();
@@ -143,7 +148,7 @@ void Driver::On(LinkWelcomed& event) {
   policy_.Welcomed(*peer, event.welcome.policy);
   health_.RepeatTo(*peer);
   SetLeadership(*peer, event.welcome.leadership);
-  if (!resources_.started()) StartResources();
+  if (!resources_.started()) changes_.Start();
   coordinators_.Discover(*peer, event.welcome);
 }
 
@@ -218,6 +223,13 @@ void Driver::On(ResourceListed& event) {
   resources_.At(event.resource).Listed();
   health_.Update(event.resource);  // Not after the probe: the listing could still have failed.
   recovery_.On(event);
+}
+
+void Driver::On(DestinationsChanged& event) {
+  Resource& resource = resources_.At(event.resource);
+  LogInfo("destinations_renewed", {{"resource", event.resource}});
+  resource.database().RenewOutbox();
+  if (resource.report().has_value()) outboxes_.Probed(resource);
 }
 
 void Driver::On(HistoryChecked& event) {

@@ -8,6 +8,7 @@
 #include "participant-agent/server/driver/owner_checks.h"
 #include "participant-agent/server/driver/policy_sync.h"
 #include "participant-agent/server/driver/recovery.h"
+#include "participant-agent/server/driver/resource_changes.h"
 #include "participant-agent/server/driver/session_monitor.h"
 #include "participant-agent/server/driver/snapshot_opens.h"
 #include "participant-agent/server/driver/statement_calls.h"
@@ -29,6 +30,7 @@ class Driver final : private VoterTable::Branches, private BranchTable::Listener
   void CheckSelfWith(HealthReporter::SelfCheck check) { health_.CheckSelfWith(std::move(check)); }
   void GuardWith(access::Guard& guard) { policy_.Attach(guard); }
   void RunBatchesWith(BatchRunner runner) { run_batch_ = std::move(runner); }
+  void CloseDatabasesWith(ResourceChanges::Closer closer) { changes_.CloseWith(std::move(closer)); }
   void DialWith(Dialler& dialler) { coordinators_.DialWith(dialler); }
 
   // Runs until the inbox is closed. Then interrupts statements, closes all sessions, which rolls
@@ -46,8 +48,9 @@ class Driver final : private VoterTable::Branches, private BranchTable::Listener
   MonotonicTime Round(std::vector<Event> events);
   void Fire(const Timer& timer);
   void Shutdown();
-  void StartResources();
-  void SendHello() { coordinators_.SendHello(resources_.Served(), resources_.CheckHistories()); }
+  void SendHello() {
+    coordinators_.SendHello(resources_.Names(), resources_.Served(), resources_.CheckHistories());
+  }
   void SetLeadership(const Peer& peer, const link::LeadershipNews& leadership);
 
   void On(OpenAsked& event) { owners_.Pass(event.gtrid, event, snapshots_); }
@@ -68,6 +71,8 @@ class Driver final : private VoterTable::Branches, private BranchTable::Listener
   void On(SealsAsked& event) { outboxes_.On(event); }
   void On(OutboxCommandDone& event) { outboxes_.On(event); }
   void On(OutboxChecked& event) { health_.SetOutboxProblem(event.resource, event.problem); }
+  void On(ResourcesConfigured& event) { changes_.On(event); }
+  void On(ResourceClosed& event) { changes_.On(event); }
   void On(LinkDown& event) { coordinators_.On(event); }
   void On(JournalForced& event) { journal_.Forced(event.news); }
   void On(VotersAsked& event) { seats_.AskAll(event.asks, event.reply); }
@@ -80,6 +85,7 @@ class Driver final : private VoterTable::Branches, private BranchTable::Listener
   void On(ResourceUnreachable& event);
   void On(ResourceListed& event);
   void On(HistoryChecked& event);
+  void On(DestinationsChanged& event);
 
   // VoterTable::Branches
   bool IsUnasked(const Gid& gid) override;
@@ -115,6 +121,8 @@ class Driver final : private VoterTable::Branches, private BranchTable::Listener
   SessionMonitor sessions_{journal_, clock_, coordinators_, resources_, branches_, health_};
   OperatorRequests operators_;
   OutboxMessages outboxes_{coordinators_, resources_};
+  ResourceChanges changes_{journal_,  clock_, log_,    coordinators_, resources_,
+                           branches_, locks_, health_, sessions_};
 };
 
 }  // namespace assent::agent

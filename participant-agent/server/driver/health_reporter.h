@@ -36,6 +36,7 @@ class HealthReporter {
     Update(name);
   }
   void On(BranchesMissing& event);
+  void Remove(const std::string& name) { states_.erase(name); }
 
  private:
   struct State {

@@ -17,8 +17,18 @@ class LockMonitor {
         timers_(timers),
         coordinators_(coordinators),
         resources_(resources),
-        branches_(branches) {
-    for (const ResourceOptions& one : options.resources) watches_.try_emplace(one.name, seed++);
+        branches_(branches),
+        seed_(seed) {
+    for (const ResourceOptions& one : options.resources) Add(one.name);
+  }
+
+  // Does nothing for a known resource.
+  void Add(const std::string& resource) {
+    if (watches_.try_emplace(resource, seed_).second) ++seed_;
+  }
+  void Remove(const Resource& resource) {
+    slow_.erase(&resource);
+    watches_.erase(resource.name());
   }
 
   // Returns when it must be called again.
@@ -40,6 +50,7 @@ class LockMonitor {
   Coordinators& coordinators_;
   Resources& resources_;
   BranchTable& branches_;
+  uint64_t seed_;                             // Of the next watch.
   std::map<std::string, LockWatch> watches_;  // By resource.
   std::set<const Resource*> slow_;            // Resources with a slow statement.
   MonotonicTime long_work_due_;               // The next call of FindLongWork.

@@ -90,7 +90,7 @@ void OperatorRequests::Examine(const Peer& peer, const link::ExamineAsked& asked
 }
 
 void OperatorRequests::On(ExaminationDone& event) {
-  if (!event.tried.empty()) {
+  if (resources_.Find(event.tried) != nullptr) {
     resources_.At(event.tried).Examined(checkup::FirstProblem(event.answer.checks));
     health_.Update(event.tried);
     const auto& served = resources_.At(event.tried).report();

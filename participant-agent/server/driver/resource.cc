@@ -70,6 +70,11 @@ void Resource::Listed() {
   if (log_.Reset(name() + "/unreachable")) LogReady();
 }
 
+void Resource::SetWithheld(bool withheld) {
+  if (std::exchange(withheld_, withheld) || !withheld) return;
+  LogError("resource_refused", {{"resource", name()}, {"error", link::WhyWithheld(name())}});
+}
+
 std::string Resource::Outage() const {
   if (!refusal_.empty()) return "the resource is not served: " + refusal_;
   if (unreachable_.empty()) return "";
@@ -78,10 +83,18 @@ std::string Resource::Outage() const {
 }
 
 std::optional<CallError> Resource::WhyNotServed(const std::string& agent_id) const {
-  if (!refusal_.empty()) {
+  if (leaving_) {
+    return CallError{.code = Code::kUnavailable,
+                     .reason = Reason::kDatabase,
+                     .message = "resource " + name() + " was removed from agent " + agent_id +
+                                ", which is finishing its last branches",
+                     .retry_delay_ms = kRetryLaterMs};
+  }
+  if (withheld_ || !refusal_.empty()) {
     return CallError{.code = Code::kFailedPrecondition,
                      .reason = Reason::kDatabase,
-                     .message = "resource " + name() + " is not served: " + refusal_};
+                     .message = "resource " + name() + " is not served: " +
+                                (withheld_ ? link::WhyWithheld(name()) : refusal_)};
   }
   if (!unreachable_.empty() && refuses_us_) {
     return CallError{.code = Code::kFailedPrecondition,

@@ -5,6 +5,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "participant-agent/core/recovery_scan.h"
@@ -18,17 +19,20 @@ namespace assent::agent {
 
 class Resource {
  public:
-  Resource(const ResourceOptions& options, std::unique_ptr<Database> database, Duration inquiry_age,
+  Resource(ResourceOptions options, std::unique_ptr<Database> database, Duration inquiry_age,
            DedupLog& log)
-      : options_(options), log_(log), database_(std::move(database)), scan_(inquiry_age) {}
+      : options_(std::move(options)),
+        log_(log),
+        database_(std::move(database)),
+        scan_(inquiry_age) {}
 
   const std::string& name() const { return options_.name; }
   const ResourceOptions& options() const { return options_; }
   Database& database() const { return *database_; }
   RecoveryScan& scan() { return scan_; }
   WitnessRows& witnesses() { return witnesses_; }
-  // Waits for the database's threads. database() is invalid afterwards.
-  void Close() { database_.reset(); }
+  // database() is invalid afterwards.
+  std::unique_ptr<Database> TakeDatabase() { return std::move(database_); }
 
   // ---- Availability ----
   // Returns whether the hello has changed.
@@ -36,6 +40,12 @@ class Resource {
   void Unreachable(const ResourceUnreachable& event);
   void Listed();
   void Examined(std::string problem) { problem_ = std::move(problem); }
+  // The policy does not grant the resource to this agent.
+  void SetWithheld(bool withheld);
+  bool withheld() const { return withheld_; }
+  // The configuration no longer has the resource, so it takes no new branch.
+  void SetLeaving(bool leaving) { leaving_ = leaving; }
+  bool leaving() const { return leaving_; }
   const std::optional<adapters::ProbeReport>& report() const { return report_; }
   bool accepted() const { return report_.has_value() && refusal_.empty(); }
   // A non-fatal problem from the last probe or examination.
@@ -58,6 +68,7 @@ class Resource {
   void Enter(BranchPhase phase);
   void Leave(BranchPhase phase);
   bool CanPrepare() const { return prepared_ < PreparedLimit(); }
+  size_t unfinished() const { return open_ + prepared_; }
   bool full() const { return scan_.left_count() >= PreparedLimit(); }
   std::optional<CallError> WhyNoRoom() const;
   std::optional<CallError> WhyTooBusy() const;
@@ -77,7 +88,7 @@ class Resource {
   size_t* CounterOf(BranchPhase phase);
   void LogReady() const;
 
-  const ResourceOptions& options_;
+  const ResourceOptions options_;
   DedupLog& log_;
   std::unique_ptr<Database> database_;
   RecoveryScan scan_;
@@ -88,6 +99,8 @@ class Resource {
   bool refuses_us_ = false;  // That error needs an operator.
   bool standby_ = false;     // That error says that the server is not a primary.
   bool has_history_ = false;
+  bool withheld_ = false;
+  bool leaving_ = false;
   std::string problem_;
   size_t open_ = 0;      // Branches that are open, preparing or rolling back.
   size_t prepared_ = 0;  // Branches that are prepared or finishing.

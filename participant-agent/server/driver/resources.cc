@@ -1,23 +1,66 @@
 #include "participant-agent/server/driver/resources.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "participant-agent/server/state/refusals.h"
 
 namespace assent::agent {
 
-void Resources::Start() {
-  for (const ResourceOptions& options : options_.resources) {
-    resources_.try_emplace(options.name, options,
-                           factory_(options, journal_.pin()->cluster, metrics_.Of(options.name)),
+void Resources::Configure(std::vector<ResourceOptions> configured) {
+  for (const ResourceOptions& before : std::exchange(configured_, std::move(configured))) {
+    const bool in_use = resources_.contains(before.name) || closing_.contains(before.name);
+    if (!in_use && !IsConfigured(before.name)) metrics_.Remove(before.name);
+  }
+  for (const ResourceOptions& options : configured_) metrics_.Add(options.name);
+  for (auto& [name, resource] : resources_) {
+    const auto now = std::ranges::find(configured_, name, &ResourceOptions::name);
+    resource.SetLeaving(now == configured_.end() ||
+                        !AreEqualButForPassword(*now, resource.options()));
+  }
+}
+
+bool Resources::Start() {
+  started_ = true;
+  const size_t before = resources_.size();
+  for (const ResourceOptions& options : configured_) {
+    if (resources_.contains(options.name) || closing_.contains(options.name)) continue;
+    auto database = factory_(options, journal_.pin()->cluster, metrics_.Of(options.name));
+    check_histories_ = database->ChecksHistory();
+    resources_.try_emplace(options.name, options, std::move(database),
                            Duration(options_.inquiry_age), log_);
   }
+  return resources_.size() > before;
+}
+
+std::unique_ptr<Database> Resources::Remove(const std::string& name) {
+  const auto removed = resources_.extract(name);
+  closing_.insert(removed.key());
+  return removed.mapped().TakeDatabase();
+}
+
+void Resources::Closed(const std::string& name) {
+  closing_.erase(name);
+  if (!IsConfigured(name)) metrics_.Remove(name);
+}
+
+bool Resources::IsConfigured(const std::string& name) const {
+  return std::ranges::count(configured_, name, &ResourceOptions::name) > 0;
+}
+
+std::vector<std::string> Resources::Names() const {
+  std::vector<std::string> names;
+  for (const ResourceOptions& options : configured_) names.push_back(options.name);
+  for (const auto& [name, resource] : resources_) {
+    if (!IsConfigured(name)) names.push_back(name);
+  }
+  return names;
 }
 
 void Resources::Stop() {
   // Signal all of them before waiting for any. Their remaining events are discarded.
   for (auto& [name, resource] : resources_) resource.database().Stop();
-  for (auto& [name, resource] : resources_) resource.Close();
+  for (auto& [name, resource] : resources_) resource.TakeDatabase().reset();
 }
 
 bool Resources::AllProbed() const {
@@ -43,7 +86,7 @@ std::vector<link::ServedResource> Resources::Served() const {
 }
 
 void Resources::PublishGauges() {
-  for (const ResourceOptions& options : options_.resources) {
+  for (const ResourceOptions& options : configured_) {
     std::optional<CallError> error = WhyNotServed(options.name);
     if (!error.has_value()) error = WhyNotJournaled();
     metrics_.Of(options.name).SetWhyNot(error.has_value() ? error->message : "");
@@ -69,7 +112,13 @@ std::optional<CallError> Resources::WhyNotServed(const std::string& name) const 
   auto it = resources_.find(name);
   if (it != resources_.end()) return it->second.WhyNotServed(options_.agent_id);
   std::string known;
-  for (const ResourceOptions& resource : options_.resources) {
+  for (const ResourceOptions& resource : configured_) {
+    if (resource.name == name && started_) {
+      return CallError{.code = Code::kUnavailable,
+                       .reason = Reason::kDatabase,
+                       .message = "resource " + name + " is being replaced: retry",
+                       .retry_delay_ms = kRetryLaterMs};
+    }
     if (resource.name == name) {
       return CallError{.code = Code::kUnavailable,
                        .reason = Reason::kNotLeader,

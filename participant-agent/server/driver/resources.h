@@ -3,6 +3,7 @@
 
 #include <functional>
 #include <map>
+#include <set>
 
 #include "participant-agent/core/session_shares.h"
 #include "participant-agent/server/driver/resource.h"
@@ -23,16 +24,24 @@ class Resources {
         log_(log),
         metrics_(metrics),
         factory_(std::move(factory)),
-        shares_(options.sessions_max, options.session_reservation) {}
-
-  // Requires a pinned cluster. There are no resources before this call.
-  void Start();
-  void Stop();
-  bool started() const { return !resources_.empty(); }
-  bool AllProbed() const;
-  bool CheckHistories() const {
-    return started() && resources_.begin()->second.database().ChecksHistory();
+        shares_(options.sessions_max, options.session_reservation) {
+    Configure(options.resources);
   }
+
+  // A resource that is not among these starts leaving. Call Start for the new ones.
+  void Configure(std::vector<ResourceOptions> configured);
+  // Requires a pinned cluster. There are no resources before the first call. Returns whether it has
+  // started one.
+  bool Start();
+  // Removes a leaving resource. Its name is not started again before Closed.
+  std::unique_ptr<Database> Remove(const std::string& name);
+  void Closed(const std::string& name);
+  void Stop();
+  bool started() const { return started_; }
+  bool AllProbed() const;
+  bool CheckHistories() const { return check_histories_; }
+  // The configured and the leaving resources.
+  std::vector<std::string> Names() const;
   std::vector<link::ServedResource> Served() const;
   void PublishGauges();
 
@@ -51,6 +60,8 @@ class Resources {
   void ReturnSession(Resource& resource, const Gtrid& gtrid, Session* session);
 
  private:
+  bool IsConfigured(const std::string& name) const;
+
   const Options& options_;
   Journal& journal_;
   const Clock& clock_;
@@ -58,7 +69,11 @@ class Resources {
   AgentMetrics& metrics_;
   const DatabaseFactory factory_;
   SessionShares shares_;
+  std::vector<ResourceOptions> configured_;
   std::map<std::string, Resource> resources_;
+  std::set<std::string> closing_;
+  bool started_ = false;
+  bool check_histories_ = false;
 };
 
 }  // namespace assent::agent

@@ -26,6 +26,10 @@ class SessionMonitor {
   void Hear(const AgentOutput& said);
   void OnNewLeader();
   void On(SessionsRead& event);
+  void Remove(const std::string& name) {
+    watches_.erase(name);
+    failed_samples_.erase(name);
+  }
   // The rollback of a prepared branch that stays attached to a session that only an earlier leader
   // has named. Unset for any other reply.
   std::optional<link::FinishOrder> RollbackWithSession(const link::InquiryReply& reply);

@@ -78,11 +78,12 @@ void OutboxThreads::Run(CoordinatorLink* from, const link::OutboxCommand& comman
 }
 
 void OutboxThreads::Serve() {
-  std::string reported;
+  std::optional<std::string> reported;  // The first report clears that of a replaced outbox.
   MonotonicTime healthy_at = SteadyNow();
   while (!tasks_.closed()) {
     for (const Task& task : tasks_.TakeAll()) Perform(task);
     const std::string problem = Tend();
+    if (tasks_.closed()) return;
     if (problem.empty()) healthy_at = SteadyNow();
     if (problem != reported && (problem.empty() || SteadyNow() - healthy_at >= kProblemDelay)) {
       reported = problem;

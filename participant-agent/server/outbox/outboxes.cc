@@ -10,28 +10,28 @@ namespace assent::agent {
 
 Result<std::unique_ptr<Outboxes>> Outboxes::Open(const Options& options) {
   std::unique_ptr<Outboxes> outboxes(new Outboxes(options));
-  for (const bool service : {false, true}) {
-    for (DestinationOptions one : service ? options.services : options.destinations) {
-      Result<outbox::DestinationSettings> settings = ReadSettings(one);
-      if (!settings.ok()) return settings.status();
-      one.settings = *std::move(settings);
-      outboxes->metrics_.Of(one.resource, one.settings.name);
-      outboxes->entries_.push_back({std::move(one), service});
-    }
-  }
+  if (Status read = outboxes->Reload(options).error; !read.ok()) return read;
   return outboxes;
+}
+
+Receivers::Changes Outboxes::Reload(const Options& options) {
+  Receivers::Changes changes = receivers_.Read(options);
+  std::set<outbox::Metrics::Names> shown;
+  for (const auto& [one, service] : receivers_.All())
+    shown.emplace(one.resource, one.settings.name);
+  metrics_.Show(std::move(shown));
+  return changes;
 }
 
 std::unique_ptr<adapters::ResourceManager> Outboxes::Extend(
     const ResourceOptions& resource, std::unique_ptr<adapters::ResourceManager> manager) const {
-  for (const auto& [one, service] : entries_) {
-    if (!service || one.settings.name != resource.name) continue;
+  if (!resource.service_of.empty()) {
     return outbox::AsService(std::move(manager), {.name = resource.name,
-                                                  .resource = one.resource,
+                                                  .resource = resource.service_of,
                                                   .kind = resource.kind,
-                                                  .body_bytes_max = one.message_bytes_max,
-                                                  .make_client = [settings = one.settings] {
-                                                    return outbox::MakeTryClient(settings);
+                                                  .body_bytes_max = resource.try_bytes_max,
+                                                  .make_client = [this, name = resource.name] {
+                                                    return receivers_.MakeTryClient(name);
                                                   }});
   }
   return outbox::WithSeals(std::move(manager), *adapters::FindKind(resource.kind),
@@ -42,7 +42,7 @@ std::unique_ptr<Outbox> Outboxes::Start(const ResourceOptions& resource,
                                         adapters::ResourceManager& manager, EventInbox& driver,
                                         std::function<void()> probe_soon) {
   std::vector<outbox::Delivery::Route> routes;
-  for (const auto& [one, service] : entries_) {
+  for (const auto& [one, service] : receivers_.All()) {
     if (one.resource != resource.name) continue;
     routes.push_back({.registration = {one.settings.name, one.message_bytes_max, service},
                       .destination = outbox::MakeDestination(one.settings),

@@ -4,19 +4,22 @@
 #include <functional>
 #include <memory>
 #include <string>
-#include <vector>
 
 #include "outbox/relay/metrics.h"
 #include "participant-agent/server/config/options.h"
+#include "participant-agent/server/outbox/receivers.h"
 #include "participant-agent/server/state/outbox.h"
 
 namespace assent::agent {
 
-// Thread-safe.
+// Thread-safe, but call Reload from one thread.
 class Outboxes {
  public:
   // Reads the secrets. Errors are those of ReadSettings.
   static Result<std::unique_ptr<Outboxes>> Open(const Options& options);
+  // Takes the destinations and services of `options`, and reads their secrets again. Each resource
+  // in the result needs a new outbox from Start.
+  Receivers::Changes Reload(const Options& options);
 
   // Adds the seals of a database, or the tries of a service.
   std::unique_ptr<adapters::ResourceManager> Extend(
@@ -28,15 +31,10 @@ class Outboxes {
   void Expose(metrics::Page& page) const { metrics_.Expose(page); }
 
  private:
-  struct Entry {
-    DestinationOptions options;  // With the secret.
-    bool service = false;
-  };
-
   explicit Outboxes(Options options) : options_(std::move(options)) {}
 
   const Options options_;
-  std::vector<Entry> entries_;
+  Receivers receivers_;
   outbox::Metrics metrics_;
 };
 

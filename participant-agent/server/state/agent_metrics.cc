@@ -74,13 +74,17 @@ std::string ResourceMetrics::WhyNot() const {
   return why_not_;
 }
 
-AgentMetrics::AgentMetrics(const std::vector<std::string>& resources, size_t sessions_max)
-    : sessions_max_(sessions_max) {
-  for (const std::string& name : resources) {
-    auto metrics = std::make_unique<ResourceMetrics>();
-    metrics->SetWhyNot("resource " + name + " has not been checked yet");
-    resources_.emplace(name, std::move(metrics));
-  }
+void AgentMetrics::Add(const std::string& resource) {
+  if (resources_.contains(resource)) return;
+  auto metrics = std::make_unique<ResourceMetrics>();
+  metrics->SetWhyNot("resource " + resource + " has not been checked yet");
+  MutexLock lock(resources_mutex_);
+  resources_.emplace(resource, std::move(metrics));
+}
+
+void AgentMetrics::Remove(const std::string& resource) {
+  MutexLock lock(resources_mutex_);
+  resources_.erase(resource);
 }
 
 void AgentMetrics::SetLinkUp(const std::string& coordinator, bool up) {
@@ -134,6 +138,7 @@ void AgentMetrics::Expose(metrics::Page& page) const {
                                "Committed branches that the database was found to have lost.");
   auto queues = page.Gauges("assent_queue_depth", "Items waiting in an internal queue.");
   int64_t finishes = 0;
+  MutexLock lock(resources_mutex_);
   for (const auto& [name, resource] : resources_) {
     served.Series({{"resource", name}}, resource->served_);
     branches.Series({{"resource", name}, {"state", "open"}}, resource->open)
@@ -187,9 +192,14 @@ void AgentMetrics::ExposeVerbs(metrics::Page& page) const {
   }
 }
 
+std::vector<std::string> AgentMetrics::WhyNotReady() const {
+  if (linked_to_leader.value() != 0) return {};
+  return {"not connected to a coordinator leader"};
+}
+
 std::vector<std::string> AgentMetrics::WhyNotServing() const {
-  std::vector<std::string> reasons;
-  if (linked_to_leader.value() == 0) reasons.push_back("not connected to a coordinator leader");
+  std::vector<std::string> reasons = WhyNotReady();
+  MutexLock lock(resources_mutex_);
   for (const auto& [name, resource] : resources_) {
     if (std::string why = resource->WhyNot(); !why.empty()) reasons.push_back(std::move(why));
   }

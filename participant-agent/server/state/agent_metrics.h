@@ -82,9 +82,11 @@ class ResourceMetrics {
 
 class AgentMetrics {
  public:
-  // Takes the configured names; none are added later.
-  AgentMetrics(const std::vector<std::string>& resources, size_t sessions_max);
+  explicit AgentMetrics(size_t sessions_max) : sessions_max_(sessions_max) {}
 
+  // Driver thread only. Add does nothing for a known resource.
+  void Add(const std::string& resource) EXCLUDES(resources_mutex_);
+  void Remove(const std::string& resource) EXCLUDES(resources_mutex_);
   ResourceMetrics& Of(const std::string& resource) { return *resources_.at(resource); }
   // The driver thread. Up: this coordinator has welcomed the agent, and the link holds.
   void SetLinkUp(const std::string& coordinator, bool up) EXCLUDES(mutex_);
@@ -98,15 +100,17 @@ class AgentMetrics {
 
   // Adds everything to `page`. Any thread.
   void Expose(metrics::Page& page) const;
-  // The reasons why this agent is not ready, one sentence each. Empty if it is linked to a leader
-  // and serves every resource. Thread-safe.
+  // One sentence, or none if the agent is linked to a leader. Thread-safe.
+  std::vector<std::string> WhyNotReady() const;
+  // Adds a sentence for each resource that the agent does not serve.
   std::vector<std::string> WhyNotServing() const;
 
  private:
   void ExposeVerbs(metrics::Page& page) const;
 
   const size_t sessions_max_;
-  std::map<std::string, std::unique_ptr<ResourceMetrics>> resources_;  // Never changes.
+  mutable Mutex resources_mutex_;  // The driver thread reads resources_ without it.
+  std::map<std::string, std::unique_ptr<ResourceMetrics>> resources_;
   mutable Mutex mutex_;
   std::map<std::string, bool> links_ GUARDED_BY(mutex_);
   metrics::Counter journal_forced_;

@@ -119,6 +119,8 @@ class Database {
   // ---- Messages ----
   // Null if this kind of database has none.
   virtual Outbox* outbox() { return nullptr; }
+  // Replaces the outbox by one with the current destinations. The new one awaits Outbox::Probed.
+  virtual void RenewOutbox() {}
   // ResourceProbed or ResourceUnreachable follows.
   virtual void ProbeSoon() {}
 

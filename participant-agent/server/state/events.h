@@ -19,6 +19,7 @@
 #include "link/messages.h"
 #include "participant-agent/core/branch.h"
 #include "participant-agent/journal/journal.h"
+#include "participant-agent/server/config/options.h"
 #include "participant-agent/server/state/result_memory.h"
 
 namespace assent::agent {
@@ -280,6 +281,20 @@ struct OutboxCommandDone {
   link::OutboxCommandDone done;
 };
 
+// ---- The configuration --------------------------------------------------------------------------
+
+struct ResourcesConfigured {
+  std::vector<ResourceOptions> resources;  // All of them, including those of services.
+};
+// The destinations of this resource have changed.
+struct DestinationsChanged {
+  std::string resource;
+};
+// The threads of a removed resource have ended, and have posted their last events.
+struct ResourceClosed {
+  std::string resource;
+};
+
 // ---- The coordinators ---------------------------------------------------------------------------
 
 struct LinkWelcomed {
@@ -308,13 +323,13 @@ struct VotersReplied {
   std::vector<link::VoterReplied> replies;
 };
 
-using Event =
-    std::variant<OpenAsked, ExecuteAsked, StreamAsked, EnlistAsked, VoteCalled, WorkDone,
-                 PrepareDone, RollbackDone, FinishDone, LooksDone, RoleChecked, LocksRead,
-                 SessionsRead, ResourceProbed, ResourceUnreachable, ResourceListed, BranchesMissing,
-                 InspectionDone, ExaminationDone, QueryNews, HistoryChecked, LinkWelcomed,
-                 LinkMessage, LinkDown, JournalForced, VotersAsked, VotersReplied, SealsAsked,
-                 OutboxChecked, OutboxCommandDone>;
+using Event = std::variant<OpenAsked, ExecuteAsked, StreamAsked, EnlistAsked, VoteCalled, WorkDone,
+                           PrepareDone, RollbackDone, FinishDone, LooksDone, RoleChecked, LocksRead,
+                           SessionsRead, ResourceProbed, ResourceUnreachable, ResourceListed,
+                           BranchesMissing, InspectionDone, ExaminationDone, QueryNews,
+                           HistoryChecked, LinkWelcomed, LinkMessage, LinkDown, JournalForced,
+                           VotersAsked, VotersReplied, SealsAsked, OutboxChecked, OutboxCommandDone,
+                           ResourcesConfigured, DestinationsChanged, ResourceClosed>;
 using EventInbox = HelpedInbox<Event>;
 
 // The limit on queued service calls. The driver's other events are bounded by the number of

@@ -39,7 +39,7 @@ spec:
           ports:
             - {name: grpc, containerPort: 7410}
             - {name: pages, containerPort: 7412}
-          # Ready when the databases are reachable and the agent is registered with the leader.
+          # Ready when the agent is registered with the leader, even if a database is down.
           readinessProbe:
             {{- include "assent.probe" (list 7412 "--fail") | nindent 12 }}
             periodSeconds: 5

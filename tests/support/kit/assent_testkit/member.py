@@ -19,7 +19,7 @@ _PROFILES = {"assentd": timeouts.COORDINATOR, "assent-agent": timeouts.AGENT}
 
 class Member:
     """An assentd or assent-agent. Its configuration is `profile`, overridden by `options`, and then
-    the TOML in `tables`. A change takes effect at the next start."""
+    the TOML in `tables`. A change takes effect at the next start or reload."""
 
     def __init__(self, cleanup: ExitStack, directory: Path, program: str, name: str,
                  **options: Any) -> None:
@@ -52,10 +52,14 @@ class Member:
         assert self._process is not None
         return self._process.pid
 
-    def _spawn(self, *flags: str) -> "subprocess.Popen[bytes]":
+    def _write_config(self) -> Path:
         config = self.log.with_suffix(".toml")
         settings = {**known_to(self.program, self.profile), **self.options}
         config.write_text(toml(settings) + self.tables)
+        return config
+
+    def _spawn(self, *flags: str) -> "subprocess.Popen[bytes]":
+        config = self._write_config()
         return processes.spawn(
             [*self.wrapper, *processes.LAUNCHER, self.program, "--config", config, *flags],
             self.log, env=self.environment)
@@ -72,6 +76,19 @@ class Member:
             return self._answers()
 
         wait_until(f"{self.name} has started", answers)
+
+    def reload(self) -> None:
+        """Returns when the process has parsed the configuration."""
+        def reads() -> int:
+            return self.logged("options_read_again") + self.logged("options_refused")
+
+        before = reads()
+        self._write_config()
+        os.kill(self.pid, signal.SIGHUP)
+        wait_until(f"{self.name} has read its configuration", lambda: reads() > before)
+
+    def logged(self, text: str) -> int:
+        return self.log.read_text().count(text)
 
     def _answers(self) -> bool:
         return bool(self._metrics())

@@ -78,7 +78,7 @@ class OutboxCluster(Testbed):
         return str(path)
 
     def add_table(self, table: str, resource: str, **keys: Any) -> None:
-        """It takes effect at the next start of the resource's agents."""
+        """It takes effect at the next start or reload of the resource's agents."""
         for agent in self.agents_of[resource]:
             agent.tables += f"[[{table}]]\n" + toml({"resource": resource, **keys})
 

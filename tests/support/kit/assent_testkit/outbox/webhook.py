@@ -50,9 +50,12 @@ class Webhook(ThreadingHTTPServer):
         self.url = f"http://{HOST}:{self.server_port}"
         self.problems: List[str] = []
         self._serve = serve
+        self.change_secret()
+        threading.Thread(target=self.serve_forever, args=[0.05], daemon=True).start()
+
+    def change_secret(self) -> None:
         self._key = os.urandom(32)
         self.secret = "whsec_" + base64.b64encode(self._key).decode()
-        threading.Thread(target=self.serve_forever, args=[0.05], daemon=True).start()
 
     def close(self) -> None:
         self.shutdown()

@@ -1,0 +1,59 @@
+// Starts and removes resources while the agent runs.
+#pragma once
+
+#include <functional>
+#include <memory>
+
+#include "participant-agent/server/driver/lock_monitor.h"
+#include "participant-agent/server/driver/session_monitor.h"
+
+namespace assent::agent {
+
+class ResourceChanges {
+ public:
+  // Destroys a stopped database on another thread, and then posts ResourceClosed.
+  using Closer = std::function<void(const std::string& resource, std::unique_ptr<Database>)>;
+
+  ResourceChanges(const Journal& journal, const Clock& clock, DedupLog& log,
+                  Coordinators& coordinators, Resources& resources, BranchTable& branches,
+                  LockMonitor& locks, HealthReporter& health, SessionMonitor& sessions)
+      : journal_(journal),
+        clock_(clock),
+        log_(log),
+        coordinators_(coordinators),
+        resources_(resources),
+        branches_(branches),
+        locks_(locks),
+        health_(health),
+        sessions_(sessions) {}
+
+  void CloseWith(Closer closer) { close_ = std::move(closer); }
+
+  // Starts the configured resources that are not running. Requires a pinned cluster.
+  void Start();
+  void On(ResourcesConfigured& event);
+  void On(const ResourceClosed& event);
+  // Applies the leader's view of the policy's grants.
+  void OnNewLeader(const Peer& peer);
+  // Removes the leaving resources that have no branch left.
+  void Tick(MonotonicTime now);
+
+ private:
+  // The branches for which the coordinators may still need this agent.
+  size_t BranchesLeft(Resource& resource) const;
+  void Remove(Resource& resource);
+
+  const Journal& journal_;
+  const Clock& clock_;
+  DedupLog& log_;
+  Coordinators& coordinators_;
+  Resources& resources_;
+  BranchTable& branches_;
+  LockMonitor& locks_;
+  HealthReporter& health_;
+  SessionMonitor& sessions_;
+  Closer close_;
+  MonotonicTime due_;
+};
+
+}  // namespace assent::agent

@@ -1,0 +1,57 @@
+"""An agent takes new destinations, services and secrets while it runs."""
+from assent_testkit.outbox.cluster import OutboxCluster, service_of
+from assent_testkit.outbox.databases import BOTH, PG, shared_databases
+from assent_testkit.outbox.receivers import note
+from assent_testkit.testbed import unique
+from assent_testkit.waiting import wait_until
+from outbox_case import OutboxCase
+
+
+class Reload(OutboxCase):
+    def reserve(self, client, resource):
+        """Returns the status of a committed try."""
+        return client.run(lambda tx: tx.execute(
+            service_of(resource), "TRY reserve(%s)", note(unique(), []))).rows[0][0]
+
+    def test_destinations_and_services_are_added_and_removed(self):
+        bed = self.start(OutboxCluster(shared_databases()))
+        bed.install()
+        client = bed.application()
+        original = {resource: agent.tables for resource, agent in bed.agents.items()}
+        bed.add_defaults()
+        for resource in BOTH:
+            agent = bed.agents[resource]
+            agent.reload()
+            series = f'outbox_up{{resource="{resource}",destination="events"}}'
+            agent.wait_for(series, 1)
+            bed.wait_for_hellos(agent)
+            self.arrival(self.publish(resource, unique()))
+            self.assertEqual(self.reserve(client, resource), 200)
+            self.wait_until_drained(resource)
+
+            agent.tables = original[resource]
+            agent.reload()
+            wait_until("the service is removed", lambda a=agent: a.logged("resource_removed"))
+            self.assertIsNone(agent.metric(series))
+            bed.ctl("", "outbox", "remove", resource, "events")
+
+    def test_a_replaced_secret_is_read_and_a_broken_one_is_not(self):
+        bed = self.start(OutboxCluster(shared_databases()).add_defaults())
+        bed.install()
+        client, agent = bed.application(), bed.agents[PG]
+
+        def use():
+            self.arrival(self.publish(PG, unique()))
+            self.assertEqual(self.reserve(client, PG), 200)
+            self.wait_until_drained(PG)
+
+        use()
+        bed.write_secret("webhook", "truncated")
+        wait_until("the error is logged", lambda: agent.logged("secret_not_read"))
+        use()
+        self.assertEqual(agent.logged("destinations_renewed"), 0)
+
+        bed.webhook.change_secret()
+        bed.write_secret("webhook", bed.webhook.secret)
+        wait_until("the secret is read", lambda: agent.logged("destinations_renewed"))
+        use()
