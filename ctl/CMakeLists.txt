@@ -10,7 +10,7 @@ add_library(assent_ctl STATIC
   admin/audit_command.cc admin/certs_command.cc admin/groups.cc admin/member_command.cc
   admin/maintenance_command.cc admin/policy_command.cc admin/resource_command.cc
   backup/backup_command.cc backup/backup_point_command.cc backup/backup_writer.cc
-  cluster/command.cc cluster/inventory.cc cluster/layout.cc
+  cluster/command.cc cluster/inventory.cc cluster/layout.cc cluster/merge.cc cluster/toml_document.cc cluster/update_plan.cc
   dev/cluster.cc dev/command.cc dev/databases.cc dev/directory.cc dev/readiness.cc dev/supervisor.cc dev/user_command.cc
   health/doctor_command.cc health/health_report.cc health/node_checks.cc
   lock/child.cc lock/child_guard.cc lock/descendants.cc lock/lock_command.cc
@@ -24,7 +24,7 @@ add_library(assent::ctl ALIAS assent_ctl)
 target_link_libraries(assent_ctl
   PUBLIC assent::base assent::health assent::options assent::proto
   PRIVATE assent::access assent::acts_wire assent::adapters_common assent::backup assent::certs assent::net assent::outbox_schema assent::rpc
-          nlohmann_json::nlohmann_json assent::warnings)
+          nlohmann_json::nlohmann_json tomlplusplus::tomlplusplus assent::warnings)
 
 add_executable(assentctl main.cc)
 target_link_libraries(assentctl PRIVATE assent::ctl assent::warnings)

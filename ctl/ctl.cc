@@ -68,7 +68,8 @@ int DoStatus(Connection& connection, const Io& io) {
 int RunCommand(const std::string& command, const Arguments& arguments, const Io& io) {
   const WallTime now = std::chrono::floor<std::chrono::seconds>(std::chrono::system_clock::now());
   if (command.starts_with("certs ")) return RunCerts(command, arguments.certs, now, io);
-  if (command == "cluster init") return cluster::RunInit(arguments.cluster, now, io);
+  if (command.starts_with("cluster "))
+    return cluster::RunCluster(command, arguments.cluster, now, io);
   if (command.starts_with("policy "))
     return RunPolicy(command, arguments.policy, arguments.connection, io);
   if (command == "outbox schema") return PrintSchema(arguments.outbox, io);

@@ -1,4 +1,4 @@
-// `assentctl cluster init`: writes the files of a new cluster. It needs no coordinator.
+// `assentctl cluster init` and `update`: write the files of a cluster. They need no coordinator.
 #pragma once
 
 #include <string>
@@ -11,9 +11,12 @@ namespace assent::ctl::cluster {
 struct Arguments {
   std::string file;
   std::string directory;
+  bool apply = false;
+  bool renew = false;
 };
 
 void DescribeCluster(OptionSet& program, Arguments& arguments);
-int RunInit(const Arguments& arguments, certs::WallTime now, const Io& io);
+int RunCluster(const std::string& command, const Arguments& arguments, certs::WallTime now,
+               const Io& io);
 
 }  // namespace assent::ctl::cluster

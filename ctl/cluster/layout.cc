@@ -52,11 +52,11 @@ class LayoutBuilder {
     }
   }
 
-  Layout Build(const std::string& cluster_uuid) && {
+  Layout Build(const std::string& cluster_uuid, const std::vector<std::string>& agents) && {
     layout_.policy = TomlKeys({{"mode", "enforce"}});
     for (size_t i = 0; i < inventory_.nodes.size(); ++i) AddNode(i, cluster_uuid);
-    const std::vector<std::string> agents = inventory_.AgentHosts();
-    for (size_t i = 0; i < agents.size(); ++i) AddAgent(AgentName(i), agents[i]);
+    const std::vector<std::string> hosts = inventory_.AgentHosts();
+    for (size_t i = 0; i < hosts.size(); ++i) AddAgent(agents.at(i), hosts[i]);
     for (const Inventory::Service& service : inventory_.services) {
       AddCaller(certs::Role::kService, service.name);
       Grant("write", service.write);
@@ -72,9 +72,7 @@ class LayoutBuilder {
  private:
   // Also begins its section of the policy.
   void AddCertificate(certs::Request request, std::string folder) {
-    const char* quote = request.name.find('.') == std::string::npos ? "" : "\"";
-    layout_.policy +=
-        Concat({"\n[", certs::RoleName(request.role), ".", quote, request.name, quote, "]\n"});
+    layout_.policy += "\n" + SectionHeader(certs::RoleName(request.role), request.name) + "\n";
     layout_.certificates.push_back({std::move(request), std::move(folder)});
   }
 
@@ -159,8 +157,14 @@ class LayoutBuilder {
 
 }  // namespace
 
-Layout LayOut(const Inventory& inventory, const std::string& cluster_uuid) {
-  return LayoutBuilder(inventory).Build(cluster_uuid);
+std::string SectionHeader(std::string_view role, const std::string& name) {
+  const char* quote = name.find('.') == std::string::npos ? "" : "\"";
+  return Concat({"[", role, ".", quote, name, quote, "]"});
+}
+
+Layout LayOut(const Inventory& inventory, const std::string& cluster_uuid,
+              const std::vector<std::string>& agents) {
+  return LayoutBuilder(inventory).Build(cluster_uuid, agents);
 }
 
 }  // namespace assent::ctl::cluster

@@ -29,6 +29,11 @@ struct Layout {
 inline std::string HostFolder(const std::string& host) { return "hosts/" + host; }
 inline std::string CallerFolder(const std::string& name) { return "callers/" + name; }
 
-Layout LayOut(const Inventory& inventory, const std::string& cluster_uuid);
+// The header of a section of the policy, with its brackets.
+std::string SectionHeader(std::string_view role, const std::string& name);
+
+// `agents` has a name for each of Inventory::AgentHosts.
+Layout LayOut(const Inventory& inventory, const std::string& cluster_uuid,
+              const std::vector<std::string>& agents);
 
 }  // namespace assent::ctl::cluster
