@@ -108,7 +108,7 @@ class Transaction {
 
   // Starts a call to another service, whose failure the application may handle. It promotes a local
   // transaction. `label` names the call in errors. UNIMPLEMENTED: the leader is too old.
-  // It runs a statement on each PqxxSession, so call it on the thread that uses them.
+  // It runs a statement on the sessions, so call it on the thread that uses them.
   WorkResult<OutgoingCall> StartCall(const std::string& label = {});
 
   // Opens a branch on one of the agent's resources. The coordinator knows of it before this

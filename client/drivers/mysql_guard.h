@@ -20,6 +20,7 @@
 #include <utility>
 #include <vector>
 
+#include "client/drivers/mysql_calls.h"
 #include "client/session_guard.h"
 
 namespace assent::client {
@@ -84,11 +85,10 @@ class MysqlGuard final : public SessionGuard {
       if (words[0] == "savepoint") CheckRawConnection();
       auto result = call();
       nested_work_ = true;
-      if (words[0] == "savepoint") savepoints_[words.back()] = {failure_, calls_};
-      if (words[0] == "rollback" && calls_ != (undoes ? saved->second.calls : 0))
-        misuse_ = RollbackAcrossCallError();
+      if (words[0] == "savepoint") savepoints_[words.back()] = failure_;
+      calls_.NoteStatement(words);
       if (undoes) {
-        failure_ = saved->second.failure;
+        failure_ = saved->second;
         failure_count_ = ReadFailureCount();
       }
       return result;
@@ -189,7 +189,7 @@ class MysqlGuard final : public SessionGuard {
     }
     failure_ = misuse_ = std::nullopt;
     savepoints_.clear();
-    calls_ = 0;
+    calls_ = {};
     nested_ = prepared_ = lost_ = suspended_ = recount_ = false;
     return std::nullopt;
   }
@@ -204,6 +204,8 @@ class MysqlGuard final : public SessionGuard {
     }
     if (misuse_) return misuse_;
     CheckRawConnection();
+    if (!lost_ && calls_.WereCrossed([this] { return ReadRollbackCount(); }))
+      return misuse_ = RollbackAcrossCallError();
     if (!failure_ && nested_ && nested_work_) {
       return MisuseError(
           "work after setAutoCommit(false) was not ended with commit() or rollback()");
@@ -224,13 +226,14 @@ class MysqlGuard final : public SessionGuard {
   void Resume() override {
     const std::lock_guard lock(mutex_);
     savepoints_.clear();
-    calls_ = 0;
+    calls_ = {};
     nested_ = suspended_ = false;
     branch_ = ++branches_;
   }
 
   std::optional<WorkError> NoteCall() override {
-    ++calls_;
+    const std::lock_guard lock(mutex_);
+    if (branch_ != 0) calls_.NoteCall([this] { return ReadRollbackCount(); });
     return std::nullopt;
   }
 
@@ -248,12 +251,6 @@ class MysqlGuard final : public SessionGuard {
   }
 
  private:
-  // The guard's state when a savepoint was set.
-  struct Saved {
-    std::optional<WorkError> failure;
-    uint64_t calls = 0;
-  };
-
   // In Connector/C++ 1.1, close() keeps the session until the connection is destroyed. Agents end
   // the session of a prepared branch, but not that of an interrupted local commit.
   void EndSession() {
@@ -318,6 +315,12 @@ class MysqlGuard final : public SessionGuard {
         2);
   }
 
+  // The query clears the list of SHOW ERRORS, so that is read first.
+  uint64_t ReadRollbackCount() {
+    CheckRawConnection();
+    return Sum("SHOW SESSION STATUS WHERE Variable_name = 'Com_rollback_to_savepoint'", 2);
+  }
+
   void CheckRawConnection() {
     if (std::exchange(recount_, false)) failure_count_ = ReadFailureCount();
     if (failure_ || !options_.check_raw_connection) return;
@@ -335,14 +338,14 @@ class MysqlGuard final : public SessionGuard {
   const MysqlOptions options_;
   const uint64_t connection_id_;
   std::atomic<uint64_t> branch_ = 0;
-  std::atomic<uint64_t> calls_ = 0;  // To other services, since the work began.
 
   std::recursive_mutex mutex_;  // Held while the connection is used; guards the members below.
   uint64_t branches_ = 0;
   uint64_t failure_count_ = 0;
   std::optional<WorkError> failure_;
   std::optional<WorkError> misuse_;
-  std::map<std::string, Saved> savepoints_;
+  std::map<std::string, std::optional<WorkError>> savepoints_;  // failure_ when each was set.
+  MysqlCalls calls_;
   bool nested_ = false;
   bool nested_work_ = false;
   bool lost_ = false;

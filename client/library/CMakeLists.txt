@@ -14,14 +14,14 @@ set(headers
   client/app_branch.h client/app_session.h client/assent.h client/branch.h client/context.h client/lock.h
   client/options.h client/outcome.h client/transaction.h client/value.h
   client/join.h client/mysqlcppconn.h client/pqxx.h client/scope.h client/session_guard.h client/call.h client/served_call.h
-  client/drivers/mysql_guard.h client/drivers/mysql_wrappers.h client/drivers/pqxx_guard.h)
+  client/drivers/mysql_calls.h client/drivers/mysql_guard.h client/drivers/mysql_wrappers.h client/drivers/pqxx_guard.h)
 # The rooms that the client stands on, as far as it needs them.
 set(sources
   base/base32.cc base/check.cc base/ids.cc base/random.cc base/read_file.cc base/saved_text.cc base/status.cc
   base/visible.cc
   base/direct/calls.cc base/direct/connection.cc base/direct/dial.cc base/direct/frame.cc base/direct/route.cc
   base/net/address.cc base/socket/plain_stream.cc base/socket/sockets.cc base/socket/tls_stream.cc
-  base/tls/context.cc base/tls/files.cc
+  base/tls/context.cc base/tls/file_changes.cc base/tls/files.cc
   base/rpc/connect_hint.cc base/rpc/credentials.cc base/rpc/dial.cc base/rpc/error_details.cc
   base/rpc/proxy.cc base/rpc/status.cc)
 

@@ -83,6 +83,18 @@ TEST_F(CallSavepointsTest, RollbackOfALocalTransactionAcrossACallAbortsOnMariadb
   ExpectRefusal(transaction, kCrossed);
 }
 
+TEST_F(CallSavepointsTest, AnySpellingOfARollbackAcrossACallAbortsOnMariadb) {
+  for (const char* rollback : {"/* tag */ ROLLBACK TO `before call`", "ROLLBACK TO `before call`",
+                               "EXECUTE IMMEDIATE 'ROLLBACK TO `before call`'"}) {
+    Transaction transaction = OnMariadb();
+    Read(*my_, "SAVEPOINT `before call`");
+    CallService(transaction, "bank_pg", "a");
+    Read(*my_, "SAVEPOINT `after call`");
+    Read(*my_, rollback);
+    ExpectRefusal(transaction, kCrossed);
+  }
+}
+
 TEST_F(CallSavepointsTest, OtherSavepointsCommitOnMariadb) {
   Transaction transaction = OnMariadb();
   Read(*my_, "SAVEPOINT kept");
