@@ -13,8 +13,7 @@
 
 namespace assent::client {
 
-// PEM files; none for a plain connection. They are read once, at Connect: a renewed certificate
-// needs a new Client or Agent.
+// PEM files; none for a plain connection. New connections use files that were replaced.
 struct TlsOptions {
   std::string ca_file;    // Who may sign the server's certificate.
   std::string cert_file;  // Our own certificate and its key, if servers ask for it.

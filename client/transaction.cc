@@ -34,7 +34,7 @@ Result<Agent> internal::Connector::ConnectAgent(AgentOptions options,
     Status status = internal::CheckEndpoint(endpoint, /*unix_allowed=*/true);
     if (!status.ok()) return status;
   }
-  const auto credentials = internal::MakeCredentials(options.tls);
+  const auto credentials = internal::Credentials::Make(options.tls);
   if (!credentials.ok()) return credentials.status();
   std::vector<std::shared_ptr<internal::AgentImpl>> members;
   for (std::string& endpoint : endpoints) {
@@ -50,7 +50,7 @@ Result<Agent> Client::Agents(const LearnedAgentOptions& options) const {
     return valid;
   TlsOptions tls = options.tls.value_or(impl_->options().tls);
   if (!options.tls) tls.server_name.clear();  // That is the coordinators' name.
-  auto credentials = internal::MakeCredentials(tls);
+  auto credentials = internal::Credentials::Make(tls);
   if (!credentials.ok()) return credentials.status();
   AgentOptions each{.endpoint = "", .tls = std::move(tls), .retry_for = options.retry_for};
   return Agent(std::make_shared<internal::AgentSet>(

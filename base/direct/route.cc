@@ -34,7 +34,9 @@ void Route::Answered(std::shared_ptr<grpc::Channel> channel) {
   dial_ = std::make_shared<Dial>();
   try {
     thread_ = std::thread([this, dial = dial_, channel = std::move(channel)] {
-      auto connection = dial->Run(channel, target_);
+      Target target = target_;
+      if (tls_) target.tls = tls_();
+      auto connection = dial->Run(channel, target);
       MutexLock done(mutex_);
       dial_ = nullptr;
       if (connection.ok()) {

@@ -2,6 +2,7 @@
 // go by gRPC until it stands and again once it has ended: no call waits for it.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <thread>
 
@@ -18,7 +19,11 @@ class Route {
   static constexpr size_t kRequestBytesMax = 64 << 10;
   static bool Takes(const Message& request) { return request.ByteSizeLong() <= kRequestBytesMax; }
 
-  explicit Route(Target target) : target_(std::move(target)) {}
+  using TlsContext = std::function<std::shared_ptr<SSL_CTX>()>;
+
+  // `tls`, if set, replaces that of the target for each connection.
+  explicit Route(Target target, TlsContext tls = nullptr)
+      : target_(std::move(target)), tls_(std::move(tls)) {}
   ~Route();
   Route(const Route&) = delete;
   Route& operator=(const Route&) = delete;
@@ -35,6 +40,7 @@ class Route {
 
  private:
   const Target target_;
+  const TlsContext tls_;
   Mutex mutex_;
   std::shared_ptr<Calls> calls_ GUARDED_BY(mutex_);  // Shared with the calls under way.
   std::shared_ptr<Dial> dial_ GUARDED_BY(mutex_);    // Shared with its thread. Null: none runs.

@@ -1,5 +1,5 @@
 # base/tls: certificates, for gRPC and for those who use OpenSSL themselves.
-add_library(assent_tls STATIC certificate_ends.cc context.cc files.cc names.cc renewed_context.cc
+add_library(assent_tls STATIC certificate_ends.cc context.cc file_changes.cc files.cc names.cc renewed_context.cc
   renewed_files.cc)
 add_library(assent::tls ALIAS assent_tls)
 target_link_libraries(assent_tls PUBLIC assent::base OpenSSL::SSL

@@ -2,11 +2,10 @@
 #pragma once
 
 #include <optional>
-#include <string>
 
-#include "base/clock.h"
 #include "base/mutex.h"
 #include "base/status.h"
+#include "base/tls/file_changes.h"
 #include "base/tls/files.h"
 
 namespace assent::tls {
@@ -25,14 +24,11 @@ class RenewedFiles {
   Side side() const { return side_; }
 
  private:
-  // Changes whenever one of the files does.
-  std::string Marks() const;
-
   const TlsFiles files_;
   const Side side_;
   Mutex mutex_;
-  std::string marks_ GUARDED_BY(mutex_);  // Of the files when they were read last.
-  MonotonicTime looked_ GUARDED_BY(mutex_){};
+  FileChanges changes_ GUARDED_BY(mutex_){files_};
+  bool first_ GUARDED_BY(mutex_) = true;
 };
 
 }  // namespace assent::tls

@@ -3,6 +3,8 @@
 //   access_libassent_calls [gtest flags] COORDINATOR PG_AGENT MY_AGENT CA_DIRECTORY
 #include <gmock/gmock.h>
 
+#include <iostream>
+
 #include "base/random.h"
 #include "client/assent.h"
 
@@ -86,6 +88,20 @@ TEST_F(PolicyTest, AnInvalidContextDoesNotShowItsToken) {
     const Status status = TransactionContext::Parse(text).status();
     EXPECT_EQ(status.code(), Code::kInvalidArgument);
     EXPECT_THAT(status.message(), testing::Not(testing::HasSubstr(root_.context().token())));
+  }
+}
+
+// Commits once for each line of its input, and prints the outcome.
+TEST(StepTest, Commits) {
+  Service service("renewed");
+  for (std::string entry; std::getline(std::cin, entry);) {
+    const OpenOptions insert{.statements = {{"INSERT INTO entries VALUES ($1)", {entry}}}};
+    auto transaction = service.client.Begin();
+    const bool committed = transaction.ok() &&
+                           transaction->Open(service.pg, "bank_pg", insert).ok() &&
+                           transaction->Commit().committed() &&
+                           service.client.Ask("SELECT 1", {.resources = {"bank_pg"}}).ok();
+    std::cout << "outcome: " << (committed ? "committed" : "failed") << std::endl;
   }
 }
 

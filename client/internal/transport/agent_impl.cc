@@ -26,10 +26,12 @@ std::shared_ptr<const AgentImpl::Grpc> AgentImpl::ByGrpc() {
   constexpr std::chrono::seconds kRestMax{30};
   const bool direct = route_ != nullptr && route_->IsDialled();
   const MonotonicTime now = clock_->Now();
+  const auto credentials = credentials_.ForGrpc();
   MutexLock lock(mutex_);
+  const bool renewed = std::exchange(dialled_with_, credentials) != credentials;
   const bool rested = now - std::exchange(grpc_used_, now) > kRestMax;
-  if (grpc_ == nullptr || (direct ? rested : went_directly_.exchange(false))) {
-    auto channel = MakeChannel(options_.endpoint, options_.tls, credentials_.grpc,
+  if (renewed || (direct ? rested : went_directly_.exchange(false))) {
+    auto channel = MakeChannel(options_.endpoint, options_.tls, credentials,
                                clock_->RealTimeout(milliseconds(rpc::kPingAnswerMs)));
     grpc_ = std::make_shared<const Grpc>(Grpc{channel, v1::BranchService::NewStub(channel)});
   }

@@ -129,6 +129,7 @@ class AgentImpl {
   std::atomic<bool> went_directly_ = false;
   Mutex mutex_;
   std::shared_ptr<const Grpc> grpc_ GUARDED_BY(mutex_);  // Null: not needed yet.
+  std::shared_ptr<grpc::ChannelCredentials> dialled_with_ GUARDED_BY(mutex_);  // Of grpc_.
   MonotonicTime grpc_used_ GUARDED_BY(mutex_){};
 };
 

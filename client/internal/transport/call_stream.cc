@@ -29,14 +29,12 @@ grpc::Status StatusOf(const v1::ClientAnswer& answer) {
 
 }  // namespace
 
-CallStream::CallStream(Dial dial, milliseconds ping_timeout, uint64_t client,
-                       std::unique_ptr<direct::Route> route)
-    : dial_(std::move(dial)),
+CallStream::CallStream(std::unique_ptr<RenewedChannel> channel, milliseconds ping_timeout,
+                       uint64_t client, std::unique_ptr<direct::Route> route)
+    : channel_(std::move(channel)),
       ping_timeout_(ping_timeout),
       client_(client),
-      route_(std::move(route)),
-      channel_(dial_()),
-      stub_(v1::TransactionService::NewStub(channel_)) {}
+      route_(std::move(route)) {}
 
 CallStream::~CallStream() {
   MutexLock lock(mutex_);
@@ -52,12 +50,7 @@ CallStream::~CallStream() {
 
 bool CallStream::IsDialled(milliseconds patience) {
   if (route_ != nullptr && route_->IsDialled()) return true;
-  std::shared_ptr<grpc::Channel> channel;
-  {
-    MutexLock lock(mutex_);
-    channel = channel_;
-  }
-  return rpc::IsDialled(*channel, patience);
+  return rpc::IsDialled(*channel_->Current()->channel, patience);
 }
 
 // ---- Calls --------------------------------------------------------------------------------------
@@ -90,14 +83,9 @@ void CallStream::CloseIdle() {
   while (is_idle() && stream_) Poll(MonotonicTime::max());
   if (is_idle()) {
     used_ = false;
-    Redial();
+    channel_->Drop();
   }
   HandOn();
-}
-
-void CallStream::Redial() {
-  channel_ = dial_();
-  stub_ = v1::TransactionService::NewStub(channel_);
 }
 
 grpc::Status CallStream::CallByGrpc(v1::ClientCall call, v1::ClientAnswer* answer,
@@ -133,7 +121,7 @@ grpc::Status CallStream::CallByGrpc(v1::ClientCall call, v1::ClientAnswer* answe
     }
   }
   HandOn();
-  if (route_ != nullptr && me.status.ok()) route_->Answered(channel_);
+  if (route_ != nullptr && me.status.ok()) route_->Answered(channel_->Current()->channel);
   return me.status;
 }
 
@@ -195,7 +183,7 @@ void CallStream::Open() {
   context_ = std::make_unique<grpc::ClientContext>();
   started_ = writing_ = worked_ = silent_ = asked_ = false;
   introduced_ = client_ == 0;
-  stream_ = stub_->PrepareAsyncConverse(context_.get(), &queue_);
+  stream_ = channel_->Current()->stub->PrepareAsyncConverse(context_.get(), &queue_);
   ++under_way_;
   stream_->StartCall(Tag(kStart));
 }
@@ -260,7 +248,7 @@ void CallStream::Ended() {
   grpc::Status why = end_;
   if (silent_) {
     why = {grpc::StatusCode::UNAVAILABLE, "the coordinator stopped responding"};
-    Redial();
+    channel_->Drop();
   } else if (why.ok() || why.error_code() == grpc::StatusCode::CANCELLED) {
     why = {grpc::StatusCode::UNAVAILABLE, "the coordinator closed the call stream"};
   }

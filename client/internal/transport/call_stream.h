@@ -11,7 +11,6 @@
 #include <atomic>
 #include <chrono>
 #include <cstdint>
-#include <functional>
 #include <map>
 #include <memory>
 
@@ -19,19 +18,18 @@
 #include "base/clock.h"
 #include "base/direct/route.h"
 #include "base/mutex.h"
+#include "client/internal/transport/renewed_channel.h"
 
 namespace assent::client::internal {
 
 // Thread-safe. All times are on the real clock.
 class CallStream {
  public:
-  using Dial = std::function<std::shared_ptr<grpc::Channel>()>;
-
-  // `dial` makes a channel whose connection is no other channel's: one whose coordinator says
+  // The connection of `channel` is no other channel's: one whose coordinator says
   // nothing any more is given up with it. `client`: who calls, as in v1::ClientCalls. `route` may
   // be null. `ping_timeout`: the stream is closed if a ping is not answered in that time.
-  CallStream(Dial dial, std::chrono::milliseconds ping_timeout, uint64_t client = 0,
-             std::unique_ptr<direct::Route> route = nullptr);
+  CallStream(std::unique_ptr<RenewedChannel> channel, std::chrono::milliseconds ping_timeout,
+             uint64_t client = 0, std::unique_ptr<direct::Route> route = nullptr);
   // No call may be under way.
   ~CallStream();
   CallStream(const CallStream&) = delete;
@@ -70,7 +68,6 @@ class CallStream {
   void CloseIdle() EXCLUDES(mutex_);
   grpc::Status CallByGrpc(v1::ClientCall call, v1::ClientAnswer* answer, MonotonicTime deadline)
       EXCLUDES(mutex_);
-  void Redial() REQUIRES(mutex_);
   void Open() REQUIRES(mutex_);
   // Writes what has gathered, and first who we are, unless a write is under way.
   void Write() REQUIRES(mutex_);
@@ -86,7 +83,7 @@ class CallStream {
   void HandleSilence() REQUIRES(mutex_);
   static void* Tag(Operation operation) { return reinterpret_cast<void*>(operation); }
 
-  const Dial dial_;
+  const std::unique_ptr<RenewedChannel> channel_;
   const std::chrono::milliseconds ping_timeout_;
   const uint64_t client_;
   const std::unique_ptr<direct::Route> route_;
@@ -95,8 +92,6 @@ class CallStream {
   grpc::CompletionQueue queue_;
 
   Mutex mutex_;
-  std::shared_ptr<grpc::Channel> channel_ GUARDED_BY(mutex_);  // Shared with the stub.
-  std::unique_ptr<v1::TransactionService::Stub> stub_ GUARDED_BY(mutex_);
   std::map<uint64_t, Waiter*> waiting_ GUARDED_BY(mutex_);  // By the id of the call.
   uint64_t last_id_ GUARDED_BY(mutex_) = 0;
   uint64_t sent_ GUARDED_BY(mutex_) = 0;  // Calls up to this id have been written, or are being.

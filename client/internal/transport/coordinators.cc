@@ -60,7 +60,7 @@ Result<std::shared_ptr<Coordinators>> Coordinators::Make(ClientOptions options,
                            std::to_string(options.join_lock_timeout.count()) +
                            " ms; it must be 0 to 1 h");
   }
-  auto credentials = MakeCredentials(options.tls);
+  auto credentials = Credentials::Make(options.tls);
   if (!credentials.ok()) return credentials.status();
   auto coordinators = ShareUntilFork(std::unique_ptr<Coordinators>(
       new Coordinators(std::move(options), *std::move(credentials), std::move(clock))));
@@ -192,17 +192,19 @@ size_t Coordinators::Find(const std::string& endpoint) {
   }
   // A stream lives on while nobody reads it, and must not be ended for pings that nobody answers:
   // it asks by itself whether anybody is there.
-  auto dial = [endpoint, tls = options_.tls, credentials = credentials_.grpc] {
-    return MakeChannel(endpoint, tls, credentials, /*ping_timeout=*/std::nullopt);
+  const auto channel = [&](std::optional<milliseconds> pings) {
+    return std::make_unique<RenewedChannel>(
+        credentials_, [endpoint, tls = options_.tls, pings](auto credentials) {
+          return MakeChannel(endpoint, tls, std::move(credentials), pings);
+        });
   };
   auto route =
       MakeRoute(endpoint, options_.tls, credentials_, v1::DIRECT_PURPOSE_TRANSACTIONS, client_);
   const milliseconds ping_timeout = clock_->RealTimeout(milliseconds(rpc::kPingAnswerMs));
-  const auto channel = MakeChannel(endpoint, options_.tls, credentials_.grpc, ping_timeout);
-  auto node = std::make_shared<const Node>(
-      Node{endpoint,
-           std::make_unique<CallStream>(std::move(dial), ping_timeout, client_, std::move(route)),
-           v1::TransactionService::NewStub(channel), channel});
+  auto node = std::make_shared<const Node>(Node{
+      endpoint,
+      std::make_unique<CallStream>(channel(std::nullopt), ping_timeout, client_, std::move(route)),
+      channel(ping_timeout)});
 
   if (nodes_.size() < kNodesMax) {
     nodes_.push_back(std::move(node));
@@ -279,7 +281,7 @@ grpc::Status Coordinators::Ask(const Node& node, Method<v1::AskRequest, v1::AskR
                                milliseconds wait, std::string*) {
   grpc::ClientContext context;
   context.set_deadline(GrpcDeadline(wait));
-  return v1::AdminService::NewStub(node.channel)->Ask(&context, request, reply);
+  return v1::AdminService::NewStub(node.unary->Current()->channel)->Ask(&context, request, reply);
 }
 
 // Agents connect to every node, so a follower can list them too, unless it is starting or cut off.
@@ -288,8 +290,8 @@ grpc::Status Coordinators::Ask(const Node& node, Method<v1::GetStatusRequest, v1
                                milliseconds wait, std::string*) {
   grpc::ClientContext context;
   context.set_deadline(GrpcDeadline(wait));
-  grpc::Status status =
-      v1::AdminService::NewStub(node.channel)->GetStatus(&context, request, reply);
+  grpc::Status status = v1::AdminService::NewStub(node.unary->Current()->channel)
+                            ->GetStatus(&context, request, reply);
   if (!status.ok() || reply->leader() || !reply->agents().empty()) return status;
   return {grpc::StatusCode::UNAVAILABLE, "no agent is connected to this coordinator"};
 }
@@ -300,8 +302,9 @@ grpc::Status Coordinators::Ask(const Node& node, Method<v1::BatchRequest, v1::Ba
                                const v1::BatchRequest& request, v1::BatchReply* reply,
                                milliseconds /*wait*/, std::string* traceparent) {
   constexpr uint32_t kDefaultTimeoutMs = 60'000;
-  if (node.channel->GetState(true) != GRPC_CHANNEL_READY &&
-      !node.channel->WaitForConnected(GrpcDeadline(clock_->RealTimeout(kDialPatience)))) {
+  const std::shared_ptr<grpc::Channel> channel = node.unary->Current()->channel;
+  if (channel->GetState(true) != GRPC_CHANNEL_READY &&
+      !channel->WaitForConnected(GrpcDeadline(clock_->RealTimeout(kDialPatience)))) {
     v1::ErrorDetail unsent;
     unsent.set_reason(v1::REASON_NOT_LEADER);
     return {grpc::StatusCode::UNAVAILABLE, "no connection: check the endpoint and the TLS options",
@@ -311,8 +314,7 @@ grpc::Status Coordinators::Ask(const Node& node, Method<v1::BatchRequest, v1::Ba
   grpc::ClientContext context;
   context.set_deadline(GrpcDeadline(clock_->RealTimeout(timeout + options_.try_timeout)));
   if (!traceparent->empty()) context.AddMetadata("traceparent", *traceparent);
-  const grpc::Status status =
-      v1::BatchService::NewStub(node.channel)->Batch(&context, request, reply);
+  const grpc::Status status = v1::BatchService::NewStub(channel)->Batch(&context, request, reply);
   groups_ = std::max(groups_.load(), reply->groups());
   if (status.error_code() != grpc::StatusCode::UNIMPLEMENTED) return status;
   return {status.error_code(), "the coordinator is too old for this call: upgrade it"};

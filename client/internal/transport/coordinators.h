@@ -201,8 +201,7 @@ class Coordinators {
     std::string endpoint;
     std::unique_ptr<CallStream> stream;
     // Calls of their own, for a coordinator that knows no streams.
-    std::unique_ptr<Stub> stub;
-    std::shared_ptr<grpc::Channel> channel;  // Shared with the stub.
+    std::unique_ptr<RenewedChannel> unary;
   };
 
   Coordinators(ClientOptions options, Credentials credentials, std::shared_ptr<ClientClock> clock);
@@ -307,7 +306,8 @@ grpc::Status Coordinators::Ask(const Node& node, Method<Request, Reply> method,
   grpc::ClientContext context;
   context.set_deadline(GrpcDeadline(wait));
   if (traceparent != nullptr) context.AddMetadata(rpc::kTraceparentKey, *traceparent);
-  const grpc::Status status = (node.stub.get()->*method)(&context, request, reply);
+  const grpc::Status status =
+      (node.unary->Current()->stub.get()->*method)(&context, request, reply);
   if (traceparent == nullptr || !status.ok()) return status;
   *traceparent = rpc::TraceparentIn(context.GetServerInitialMetadata());
   return status;

@@ -6,11 +6,9 @@
 #include "base/net/address.h"
 #include "base/random.h"
 #include "base/rpc/connect_hint.h"
-#include "base/rpc/credentials.h"
 #include "base/rpc/dial.h"
 #include "base/rpc/pings.h"
 #include "base/rpc/status.h"
-#include "base/tls/context.h"
 
 namespace assent::client::internal {
 namespace {
@@ -41,32 +39,16 @@ Failure ToFailure(const grpc::Status& status, const std::string& doing) {
   return failure;
 }
 
-Result<Credentials> MakeCredentials(const TlsOptions& tls) {
-  const tls::TlsFiles files{tls.ca_file, tls.cert_file, tls.key_file};
-  auto credentials = rpc::ChannelCredentials(files);
-  // To the caller of Connect these are wrong arguments.
-  if (!credentials.ok()) return InvalidArgument(credentials.status().message());
-  Credentials made{.grpc = *std::move(credentials), .direct = nullptr};
-  if (files.empty()) return made;
-  const std::shared_ptr<SSL_CTX> context(SSL_CTX_new(TLS_method()), SSL_CTX_free);
-  made.direct.reset();
-  if (context == nullptr) return made;
-  net::PrepareTlsContext(*context);
-  if (tls::ConfigureContext(*context, files, tls::Side::kClient).ok()) made.direct = context;
-  return made;
-}
-
 std::unique_ptr<direct::Route> MakeRoute(const std::string& endpoint, const TlsOptions& tls,
                                          const Credentials& credentials, v1::DirectPurpose purpose,
                                          uint64_t client) {
-  if (!credentials.direct.has_value()) return nullptr;
-  direct::Target target{.endpoint = endpoint,
-                        .tls = *credentials.direct,
-                        .server_name = tls.server_name,
-                        .request = {}};
+  if (credentials.uses_tls() && credentials.ForDirect() == nullptr) return nullptr;
+  direct::Target target{
+      .endpoint = endpoint, .tls = nullptr, .server_name = tls.server_name, .request = {}};
   target.request.set_purpose(purpose);
   target.request.set_client(client);
-  return std::make_unique<direct::Route>(std::move(target));
+  return std::make_unique<direct::Route>(std::move(target),
+                                         [credentials] { return credentials.ForDirect(); });
 }
 
 Status CheckEndpoint(const std::string& endpoint, bool unix_allowed) {

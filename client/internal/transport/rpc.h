@@ -12,6 +12,7 @@
 #include "base/clock.h"
 #include "base/direct/route.h"
 #include "base/status.h"
+#include "client/internal/transport/credentials.h"
 #include "client/internal/values/client_clock.h"
 #include "client/options.h"
 
@@ -35,16 +36,6 @@ struct Failure {
 
 // `doing` says what was tried and where; it begins the message.
 Failure ToFailure(const grpc::Status& status, const std::string& doing);
-
-struct Credentials {
-  std::shared_ptr<grpc::ChannelCredentials> grpc;
-  // For direct connections: the same files, null without any. Nothing: OpenSSL refuses what gRPC
-  // takes.
-  std::optional<std::shared_ptr<SSL_CTX>> direct;
-};
-
-// INVALID_ARGUMENT: a TLS file is missing, unreadable or of no use; the message has all problems.
-Result<Credentials> MakeCredentials(const TlsOptions& tls);
 
 // Null where there can be no direct connection.
 std::unique_ptr<direct::Route> MakeRoute(const std::string& endpoint, const TlsOptions& tls,
