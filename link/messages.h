@@ -75,6 +75,7 @@ struct AgentHello {
   std::string client_address{};  // Of its BranchService; empty if unknown.
   bool manages_outboxes = false;
   bool takes_partial_grants = false;
+  std::vector<std::string> leaving{};  // As in assent.v1.Hello.
   // Set by the coordinator: the resources that it has removed from this hello for lack of a grant.
   std::vector<std::string> withheld{};
 };
@@ -245,13 +246,14 @@ struct AgentInput {
   std::vector<history::Report> histories{};
   std::vector<SealQuestion> seal_questions{};
   std::vector<OutboxCommandDone> outbox_commands{};
+  std::vector<std::string> removals{};  // As in assent.v1.AgentMessage.
 
   bool empty() const {
     return registers.empty() && votes.empty() && lost.empty() && finished.empty() &&
            inquiries.empty() && voter_replies.empty() && inspected.empty() && examined.empty() &&
            queried.empty() && lock_waits.empty() && troubles.empty() && claims.empty() &&
            owner_questions.empty() && !access && batch_parts.empty() && histories.empty() &&
-           seal_questions.empty() && outbox_commands.empty();
+           seal_questions.empty() && outbox_commands.empty() && removals.empty();
   }
 };
 
@@ -384,7 +386,8 @@ struct AgentOutput {
   std::vector<history::Query> history_checks{};
   std::vector<SealAnswer> seal_answers{};
   std::vector<OutboxCommand> outbox_commands{};
-  std::vector<std::string> probes{};  // Resources to probe again.
+  std::vector<std::string> probes{};    // Resources to probe again.
+  std::vector<std::string> released{};  // As in assent.v1.CoordinatorMessage.
 
   bool empty() const {
     return !leadership && !members && registered.empty() && prepares.empty() && finishes.empty() &&
@@ -392,7 +395,7 @@ struct AgentOutput {
            examines.empty() && queries.empty() && lock_looks.empty() && absent.empty() &&
            app_finished.empty() && owner_answers.empty() && !policy && batch_parts.empty() &&
            history_checks.empty() && seal_answers.empty() && outbox_commands.empty() &&
-           probes.empty();
+           probes.empty() && released.empty();
   }
 };
 

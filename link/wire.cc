@@ -178,6 +178,7 @@ AgentHello FromProto(const v1::Hello& hello, std::string peer) {
   made.checks_history = hello.checks_history();
   made.manages_outboxes = hello.manages_outboxes();
   made.takes_partial_grants = hello.takes_partial_grants();
+  made.leaving.assign(hello.leaving().begin(), hello.leaving().end());
   made.recalls_votes = hello.recalls_votes();
   return made;
 }
@@ -257,6 +258,7 @@ ReadInput FromProto(const v1::AgentMessage& message) {
   ReadInput read;
   ReadAccess(message, &read.input);
   ReadOutbox(message, &read.input);
+  read.input.removals.assign(message.removals().begin(), message.removals().end());
   ReadBatchParts(message, &read.input);
   for (const auto& one : message.histories()) read.input.histories.push_back(FromProto(one));
   auto gid_of = [&](const std::string& text) {
@@ -406,6 +408,7 @@ std::vector<v1::CoordinatorMessage> ToProto(const std::vector<AgentOutput>& batc
     }
     for (const auto& one : batch.outbox_commands) Fill(one, packer.Next().add_outbox_commands());
     for (const std::string& name : batch.probes) packer.Next().add_probes(name);
+    for (const std::string& name : batch.released) packer.Next().add_released(name);
     for (const RegisterAnswer& one : batch.registered) Pack(one, packer.Next().add_registered());
     for (const PrepareOrder& one : batch.prepares) {
       v1::PrepareBranch* to = packer.Next(1 + one.voters.size()).add_prepares();
@@ -503,6 +506,7 @@ v1::Hello ToProto(const AgentHello& hello) {
     served->set_service(resource.service);
   }
   for (const std::string& name : hello.configured) made.add_configured(name);
+  for (const std::string& name : hello.leaving) made.add_leaving(name);
   return made;
 }
 
@@ -597,6 +601,7 @@ AgentWelcome FromProto(const v1::Welcome& welcome) {
 void Add(const AgentInput& said, v1::AgentMessage* message) {
   AddAccess(said, message);
   AddOutbox(said, message);
+  for (const std::string& name : said.removals) message->add_removals(name);
   for (const history::Report& one : said.histories) Fill(one, message->add_histories());
   for (const BatchPartDone& one : said.batch_parts) Fill(one, message->add_batch_parts());
   for (const RegisterAsked& one : said.registers) {
@@ -721,6 +726,7 @@ ReadOutput FromProto(const v1::CoordinatorMessage& message) {
   for (const std::string& one : message.forget()) {
     if (Result<Gid> gid = gid_of(one); gid.ok()) output.forget.push_back(*std::move(gid));
   }
+  output.released.assign(message.released().begin(), message.released().end());
   output.app_finished.assign(message.app_finished().begin(), message.app_finished().end());
   for (const std::string& one : message.absent()) {
     if (Result<Gid> gid = gid_of(one); gid.ok()) output.absent.push_back(*std::move(gid));

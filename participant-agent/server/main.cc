@@ -136,7 +136,7 @@ int main(int argc, char** argv) {
   };
   const int got = ServeUntilTold(reload, [&] {
     passwords.Renew();
-    (*server)->RenewSecrets(running);
+    (*server)->Reload(running);
   });
   LogInfo("stopping", {{"signal", got}});
   signal(SIGALRM, [](int) { _exit(0); });

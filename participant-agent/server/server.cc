@@ -60,8 +60,10 @@ Server::Server(const Options& options, std::unique_ptr<Journal> journal,
   driver_ = std::make_unique<Driver>(options_, *journal_, clock_, std::move(reach), inbox_);
   driver_->GuardWith(guard_);
   driver_->CloseDatabasesWith([this](const std::string& name, std::unique_ptr<Database> database) {
-    removed_databases_.Dispose(std::move(database),
-                               [this, name] { inbox_.PostAndWake(ResourceClosed{name}); });
+    removed_databases_.Dispose(std::move(database), [this, name] {
+      outboxes_->Closed(name);
+      inbox_.PostAndWake(ResourceClosed{name});
+    });
   });
   driver_->RunBatchesWith(
       [this, on = RunsBatches(options)](const link::BatchPart& part, const auto& done) {
@@ -113,12 +115,8 @@ Result<std::unique_ptr<Server>> Server::Start(const Options& options, ManagerFac
 }
 
 void Server::Reload(const Options& options) {
-  RenewSecrets(options);
-  inbox_.PostAndWake(ResourcesConfigured{WithServiceResources(options).resources});
-}
-
-void Server::RenewSecrets(const Options& options) {
   const Receivers::Changes changes = outboxes_->Reload(options);
+  inbox_.PostAndWake(ResourcesConfigured{WithServiceResources(options).resources});
   for (const std::string& name : changes.resources) inbox_.PostAndWake(DestinationsChanged{name});
 }
 

@@ -44,10 +44,8 @@ class Server {
   ~Server();
 
   // Applies the resources, destinations and services of `options`, and reads their secrets. The
-  // other options must be those of Start. Call it from one thread.
+  // other options must be those of Start. Call it from one thread, also without a change.
   void Reload(const Options& options);
-  // Only reads the secrets again.
-  void RenewSecrets(const Options& options);
 
   // The port that was bound; 1 for a unix socket.
   int port() const { return port_->number(); }

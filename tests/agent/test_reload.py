@@ -10,7 +10,7 @@ from assent_testkit.policies import policy
 from assent_testkit.ports import HOST, reserve_address
 from assent_testkit.programs import toml
 from assent_testkit.testbed import Testbed, databases, insert, stored_in, unique
-from assent_testkit.timeouts import HANG_TIMEOUT
+from assent_testkit.timeouts import HANG_TIMEOUT, LONG_MS
 from assent_testkit.waiting import wait_until
 from assent_testkit.wire import Refused
 
@@ -29,9 +29,12 @@ class Reload(unittest.TestCase):
     def start(self, sections):
         self.bed = self.enterContext(Testbed(policy(sections)))
         self.agent, self.original = self.bed.pg, self.bed.pg.tables
+        self.client = self.connect(self.agent.address)
+
+    def connect(self, added):
         tls = self.bed.certificate("shop")
-        self.client = self.enterContext(assent.Client(
-            self.bed.addresses, agents=dict.fromkeys(["bank_pg", "added"], self.agent.address),
+        return self.enterContext(assent.Client(
+            self.bed.addresses, agents={"bank_pg": self.agent.address, "added": added},
             tls=tls, agent_tls=tls, patience=PATIENCE))
 
     def configure(self, added=""):
@@ -46,6 +49,14 @@ class Reload(unittest.TestCase):
         self.configure(table())
         wait_until("the resource is served", lambda: "added" in self.served())
 
+    def refuses_branches(self):
+        try:
+            begun = self.bed.begin("shop", branches=[{"resource": "added"}])
+        except Refused as error:
+            return "is being removed" in error.message
+        self.bed.node.call("shop", "Rollback", gtrid=begun.gtrid)
+        return False
+
     def findings(self):
         health = self.bed.ctl_json("root", "status", exits=(0, 3))["health"]
         return "\n".join(one["message"] for one in health["findings"])
@@ -59,22 +70,28 @@ class Reload(unittest.TestCase):
         return stored_in(entry)
 
     @contextmanager
-    def undisturbed(self):
-        """A transaction spans the block, and others commit throughout."""
-        stop, entry = threading.Event(), unique()
+    def load(self, resource, database):
+        stop = threading.Event()
 
         def work():
             while not stop.wait(0.02):
-                self.assertEqual(self.commit("bank_pg"), ["bank_pg"])
+                self.assertEqual(self.commit(resource), [database])
 
-        with ThreadPoolExecutor() as pool, self.client.transaction(timeout=HANG_TIMEOUT) as tx:
-            tx.execute("bank_pg", insert(entry))
-            load = pool.submit(work)
+        with ThreadPoolExecutor() as pool:
+            working = pool.submit(work)
             try:
                 yield
             finally:
                 stop.set()
-            load.result()
+            working.result()
+
+    @contextmanager
+    def undisturbed(self):
+        """A transaction spans the block, and others commit throughout."""
+        entry = unique()
+        with self.client.transaction(timeout=HANG_TIMEOUT) as tx, self.load("bank_pg", "bank_pg"):
+            tx.execute("bank_pg", insert(entry))
+            yield
         self.assertEqual(stored_in(entry), ["bank_pg"])
 
     def test_a_resource_is_added_removed_and_added_again(self):
@@ -99,15 +116,39 @@ class Reload(unittest.TestCase):
             for resource in ("bank_pg", "added"):
                 tx.execute(resource, insert(entry))
             self.configure()
-            wait_until("the removal waits", lambda: self.agent.logged("resource_removal_waits"))
-            begun = self.bed.begin("shop")
-            with self.assertRaisesRegex(Refused, "was removed from agent"):
-                self.agent.call("shop", "Open", resource="added", open_id=unique(),
-                                gtrid=begun.gtrid, token=begun.token)
+            wait_until("new branches are refused", self.refuses_branches)
         self.assertEqual(stored_in(entry), ["bank_pg", "bank_my"])
         wait_until("it is removed", lambda: self.agent.logged("resource_removed"))
         self.assertFalse(databases()["bank_my"].prepared())
         self.bed.node.wait_for("transactions_unfinished", 0)
+
+    def test_a_removal_waits_for_a_branch_that_only_the_leader_knows(self):
+        self.start(GRANTED)
+        self.add()
+        begun = self.bed.begin("shop", timeout_ms=LONG_MS, branches=[
+            {"resource": "added", "app_held": {"connection_id": "4000000000"}}])
+        self.configure()
+        wait_until("new branches are refused", self.refuses_branches)
+        for _ in range(2):  # Each hello follows at least one question to the leader.
+            self.configure(table(name="other"))
+            wait_until("there is a finding", lambda: 'add "other" to' in self.findings())
+            self.configure()
+            wait_until("it has ended", lambda: 'add "other" to' not in self.findings())
+        self.assertIn("added", self.served())
+        self.bed.node.call("shop", "Rollback", gtrid=begun.gtrid)
+        wait_until("it is removed", lambda: self.served() == {"bank_pg"})
+
+    def test_a_resource_moves_to_another_agent_under_load(self):
+        self.start({**GRANTED, "agent.agent-my": {"resources": ["bank_my", "added"]}})
+        self.add()
+        self.client = self.connect([self.agent.address, self.bed.my.address])
+        with self.load("added", "bank_my"):
+            self.bed.my.tables += table()
+            self.bed.my.reload()
+            self.bed.my.wait_for('agent_resource_served{resource="added"}', 1)
+            self.configure()
+            wait_until("it is removed", lambda: self.agent.logged("resource_removed"))
+            self.assertEqual(self.commit("added"), ["bank_my"])
 
     def test_a_resource_without_a_grant_is_a_finding_until_the_policy_has_it(self):
         self.start(SHOP)

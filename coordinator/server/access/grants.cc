@@ -75,9 +75,12 @@ void DropUngranted(const access::Permit& permit, AgentInput* input) {
   std::erase_if(input->inquiries, denied);
   std::erase_if(input->finished, denied);
   std::erase_if(input->voter_replies, denied);
-  std::erase_if(input->histories, [&permit](const history::Report& report) {
-    return !permit.CheckServes(report.resource).ok();
-  });
+  const auto of_other = [&permit](const auto& item) {
+    return !permit.CheckServes(item.resource).ok();
+  };
+  std::erase_if(input->histories, of_other);
+  std::erase_if(input->lock_waits, of_other);
+  std::erase_if(input->seal_questions, of_other);
 }
 
 }  // namespace assent::coordinator

@@ -61,7 +61,8 @@ Answer<AgentRegistry::Link*> Batches::ChooseAgent(const std::string& resource, u
     // Halved, because the sequence numbers may all be even.
     AgentRegistry::Link* link = node_.agents().Find(links[(spread / 2 + i) % links.size()]);
     supported = supported || link->hello.runs_batches;
-    if (link->hello.runs_batches && !node_.agents().IsDrained(*link, node_.now())) return link;
+    if (link->hello.runs_batches && node_.agents().TakesBranches(*link, resource, node_.now()))
+      return link;
   }
   if (!supported) {
     return Refusal{FailedPrecondition(

@@ -443,6 +443,9 @@ void Driver::On(LinkInput& event) {
     link->gathered.seal_answers.push_back(seals_.Answer(question));
   }
   for (link::OutboxCommandDone& done : event.input.outbox_commands) outbox_.Take(done);
+  for (const std::string& name : event.input.removals) {
+    if (maintenance_.Releases(*link, name)) link->gathered.released.push_back(name);
+  }
   if (event.input.access) link->access = std::move(event.input.access);
 }
 

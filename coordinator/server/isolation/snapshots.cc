@@ -23,7 +23,7 @@ std::optional<Refusal> Snapshots::Plan(const std::string& resource, Opening* ope
   if (auto refusal = WhyNotNewBranch(node_, resource, nullptr)) return refusal;
   const size_t before = opening->awaited.size();
   for (const LinkId id : node_.agents().ServingLinks(resource)) {
-    if (!node_.agents().IsDrained(*node_.agents().Find(id), node_.now()))
+    if (node_.agents().TakesBranches(*node_.agents().Find(id), resource, node_.now()))
       opening->awaited.emplace(id, resource);
   }
   if (opening->awaited.size() == before)

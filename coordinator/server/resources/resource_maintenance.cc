@@ -138,6 +138,30 @@ DrainAnswer ResourceMaintenance::LeftAt(const std::string& agent) {
   return left;
 }
 
+// Without another agent, this one is also needed for the branches that applications hold.
+bool ResourceMaintenance::Releases(const AgentRegistry::Link& link,
+                                   const std::string& resource) const {
+  if (!node_.Ready() || !link.Leaves(resource)) return false;
+  const bool is_last = link.Announces(resource) && !node_.agents().HasStayingAgent(resource);
+  const auto needs_it = [&](const std::vector<BranchHolder>& holders, const Bqual& bqual) {
+    if (bqual.resource != resource) return false;
+    return is_last ||
+           (bqual.branch < holders.size() && holders[bqual.branch].agent_id == link.hello.agent_id);
+  };
+  for (const auto& [gtrid, live] : live_.all()) {
+    for (const auto& branch : live.core->branches()) {
+      if (needs_it(live.holders, branch.gid.bqual)) return false;
+    }
+  }
+  for (const auto& [gtrid, finishing] : finishing_.all()) {
+    for (const PhaseTwo::Branch& branch : finishing.core.branches()) {
+      const bool pending = branch.phase == PhaseTwo::BranchPhase::kPending;
+      if (pending && needs_it(finishing.holders, branch.decided.bqual)) return false;
+    }
+  }
+  return true;
+}
+
 void ResourceMaintenance::Init(InitResourceCall& call) {
   if (!node_.Ready()) {
     call.reply(node_.NotLeading());

@@ -27,6 +27,8 @@ class ResourceMaintenance {
   void Pause(PauseCall& call);
   void Drain(DrainCall& call);
   void Init(InitResourceCall& call);
+  // Whether the agent may remove a resource that it is leaving.
+  bool Releases(const AgentRegistry::Link& link, const std::string& resource) const;
 
   // Called when this node becomes leader.
   void ResumeDrains();

@@ -52,6 +52,10 @@ bool AgentRegistry::Link::Announces(const std::string& resource) const {
                      [&](const ServedResource& served) { return served.name == resource; });
 }
 
+bool AgentRegistry::Link::Leaves(const std::string& resource) const {
+  return std::ranges::count(hello.leaving, resource) > 0;
+}
+
 void AgentRegistry::Link::Hear(const link::ResourceTrouble& trouble) {
   if (trouble.problem.empty()) {
     troubles.erase(trouble.resource);
@@ -219,9 +223,18 @@ void AgentRegistry::Route(const std::string& resource) {
     Server& server = links_.at(id).servers[resource];
     server.bypassed =
         served ? server.standing != Standing::kServing : server.standing == Standing::kRefused;
-    if (!server.bypassed) by_resource_[resource].push_back(id);
+    if (server.bypassed) continue;
+    // The agents that are removing the resource come last.
+    std::vector<LinkId>& serving = by_resource_[resource];
+    const auto leaves = [&](LinkId one) { return links_.at(one).Leaves(resource); };
+    serving.insert(leaves(id) ? serving.end() : std::ranges::find_if(serving, leaves), id);
   }
   if (AnnouncingLinks(resource).empty()) announcing_.erase(resource);
+}
+
+bool AgentRegistry::HasStayingAgent(const std::string& resource) const {
+  const std::vector<LinkId>& serving = ServingLinks(resource);
+  return !serving.empty() && !links_.at(serving.front()).Leaves(resource);
 }
 
 const std::vector<LinkId>& AgentRegistry::AnnouncingLinks(const std::string& resource) const {

@@ -40,6 +40,7 @@ class AgentRegistry {
     std::map<std::string, Server> servers{};        // By resource.
 
     bool Serves(const std::string& resource) const;
+    bool Leaves(const std::string& resource) const;
     bool Announces(const std::string& resource) const;
     bool Seals(const std::string& resource) const;
     Standing StandingOf(const std::string& resource) const;
@@ -115,6 +116,11 @@ class AgentRegistry {
   void Drain(uint64_t incarnation, MonotonicTime until);
   void ClearDrains() { drained_.clear(); }
   bool IsDrained(uint64_t incarnation, MonotonicTime now) const;
+  bool TakesBranches(const Link& link, const std::string& resource, MonotonicTime now) const {
+    return !link.Leaves(resource) && !IsDrained(link, now);
+  }
+  // Whether an agent serves the resource, and is not about to remove it.
+  bool HasStayingAgent(const std::string& resource) const;
   bool IsDrained(const Link& link, MonotonicTime now) const {
     return IsDrained(link.hello.incarnation, now);
   }

@@ -93,7 +93,7 @@ std::vector<std::string> AgentAddresses(const Node& node, const std::string& res
       const AgentRegistry::Link& link = node.agents().links().at(id);
       const Standing standing = link.StandingOf(resource);
       const bool takes_branches =
-          standing == Standing::kServing && !node.agents().IsDrained(link, node.now());
+          standing == Standing::kServing && node.agents().TakesBranches(link, resource, node.now());
       if (standing == Standing::kRefused || takes_branches != first) continue;
       const std::string& address = link.hello.client_address;
       if (addresses.size() < kAddressesMax && IsTcpAddress(address) &&

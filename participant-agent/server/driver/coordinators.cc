@@ -26,7 +26,7 @@ void Coordinators::DialWith(Dialler& dialler) {
   for (const std::string& target : options_.coordinators) Dial(target);
 }
 
-void Coordinators::SendHello(std::vector<std::string> configured,
+void Coordinators::SendHello(std::vector<std::string> configured, std::vector<std::string> leaving,
                              std::vector<link::ServedResource> served, bool checks_history) {
   hello_due_.reset();
   hello_ = {.agent_id = options_.agent_id,
@@ -50,7 +50,8 @@ void Coordinators::SendHello(std::vector<std::string> configured,
             .checks_history = checks_history,
             .client_address = options_.advertise,
             .manages_outboxes = true,
-            .takes_partial_grants = true};
+            .takes_partial_grants = true,
+            .leaving = std::move(leaving)};
   if (bound()) {
     hello_.cluster_uuid = journal_.pin()->uuid;
     hello_.group_incarnation = journal_.pin()->group_incarnation;

@@ -46,8 +46,8 @@ class Coordinators {
 
   void DialWith(Dialler& dialler);
   // Restarts every link with a new hello.
-  void SendHello(std::vector<std::string> configured, std::vector<link::ServedResource> served,
-                 bool checks_history);
+  void SendHello(std::vector<std::string> configured, std::vector<std::string> leaving,
+                 std::vector<link::ServedResource> served, bool checks_history);
   void DeferHello(MonotonicTime until) { hello_due_ = until; }
   std::optional<MonotonicTime> hello_due() const { return hello_due_; }
 

@@ -194,6 +194,7 @@ void Driver::On(LinkMessage& event) {
   }
   for (const link::LocksAsked& asked : said.lock_looks) locks_.Ask(asked, peer.group);
   sessions_.Hear(said);
+  for (const std::string& name : said.released) changes_.Released(peer, name);
   outboxes_.Take(peer, said);
   for (const link::BatchPart& part : said.batch_parts) {
     if (!run_batch_) break;
@@ -227,6 +228,7 @@ void Driver::On(ResourceListed& event) {
 
 void Driver::On(DestinationsChanged& event) {
   Resource& resource = resources_.At(event.resource);
+  if (resource.leaving()) return;  // They may be meant for another database with its name.
   LogInfo("destinations_renewed", {{"resource", event.resource}});
   resource.database().RenewOutbox();
   if (resource.report().has_value()) outboxes_.Probed(resource);

@@ -49,7 +49,8 @@ class Driver final : private VoterTable::Branches, private BranchTable::Listener
   void Fire(const Timer& timer);
   void Shutdown();
   void SendHello() {
-    coordinators_.SendHello(resources_.Names(), resources_.Served(), resources_.CheckHistories());
+    coordinators_.SendHello(resources_.Names(), resources_.Leaving(), resources_.Served(),
+                            resources_.CheckHistories());
   }
   void SetLeadership(const Peer& peer, const link::LeadershipNews& leadership);
 

@@ -22,6 +22,7 @@ MonotonicTime LockMonitor::Tick(MonotonicTime now) {
   if (now >= long_work_due_) long_work_due_ = FindLongWork(now);
   MonotonicTime next = timers_.all().empty() ? MonotonicTime::max() : long_work_due_;
   for (auto& [name, resource] : resources_.all()) {
+    if (resource.withheld()) continue;
     LockWatch& watch = watches_.at(name);
     const bool slow = slow_.contains(&resource);
     if (watch.IsDue(now, slow)) {

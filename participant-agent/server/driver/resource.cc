@@ -83,13 +83,6 @@ std::string Resource::Outage() const {
 }
 
 std::optional<CallError> Resource::WhyNotServed(const std::string& agent_id) const {
-  if (leaving_) {
-    return CallError{.code = Code::kUnavailable,
-                     .reason = Reason::kDatabase,
-                     .message = "resource " + name() + " was removed from agent " + agent_id +
-                                ", which is finishing its last branches",
-                     .retry_delay_ms = kRetryLaterMs};
-  }
   if (withheld_ || !refusal_.empty()) {
     return CallError{.code = Code::kFailedPrecondition,
                      .reason = Reason::kDatabase,

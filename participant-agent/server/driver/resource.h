@@ -43,8 +43,8 @@ class Resource {
   // The policy does not grant the resource to this agent.
   void SetWithheld(bool withheld);
   bool withheld() const { return withheld_; }
-  // The configuration no longer has the resource, so it takes no new branch.
-  void SetLeaving(bool leaving) { leaving_ = leaving; }
+  // The configuration no longer has the resource. If it returns, it is started anew.
+  void SetLeaving() { leaving_ = true; }
   bool leaving() const { return leaving_; }
   const std::optional<adapters::ProbeReport>& report() const { return report_; }
   bool accepted() const { return report_.has_value() && refusal_.empty(); }

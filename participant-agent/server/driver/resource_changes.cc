@@ -8,6 +8,8 @@ namespace assent::agent {
 namespace {
 
 constexpr auto kRemovalInterval = std::chrono::milliseconds(450);
+// Recovery has taken up an abandoned branch by then. The others belong to another agent.
+constexpr auto kOrphanWait = std::chrono::seconds(10);
 
 }  // namespace
 
@@ -18,9 +20,12 @@ void ResourceChanges::Start() {
 }
 
 void ResourceChanges::On(ResourcesConfigured& event) {
+  const std::vector<std::string> names = resources_.Names();
+  const std::vector<std::string> leaving = resources_.Leaving();
   resources_.Configure(std::move(event.resources));
-  if (resources_.started()) return Start();
-  coordinators_.DeferHello(clock_.Now());
+  if (resources_.started()) Start();
+  if (resources_.started() ? resources_.Leaving() != leaving : resources_.Names() != names)
+    coordinators_.DeferHello(clock_.Now());
 }
 
 void ResourceChanges::On(const ResourceClosed& event) {
@@ -35,31 +40,48 @@ void ResourceChanges::OnNewLeader(const Peer& peer) {
     resource.SetWithheld(std::ranges::count(peer.withheld, name) > 0);
 }
 
+void ResourceChanges::Released(const Peer& leader, const std::string& name) {
+  const auto removal = removals_.find(name);
+  if (removal == removals_.end() || !coordinators_.IsLatestLeader(leader)) return;
+  if (removal->second.released.insert(leader.group).second)
+    removal->second.released_at = clock_.Now();
+}
+
 void ResourceChanges::Tick(MonotonicTime now) {
   if (now < due_) return;
   due_ = now + kRemovalInterval;
-  std::vector<Resource*> idle;
-  for (auto& [name, resource] : resources_.all()) {
-    if (!resource.leaving()) continue;
-    const size_t left = BranchesLeft(resource);
-    if (left == 0) {
-      idle.push_back(&resource);
+  for (const std::string& name : resources_.Leaving()) {
+    Resource& resource = resources_.At(name);
+    for (uint32_t group = 0; group < coordinators_.groups(); ++group) {
+      const Peer* leader = coordinators_.Leader(group);
+      if (leader != nullptr && !removals_[name].released.contains(group))
+        coordinators_.To(*leader).removals.push_back(name);
+    }
+    const std::string reason = WhyNeeded(resource, now);
+    if (reason.empty()) {
+      Remove(resource);
       continue;
     }
-    log_.Write(LogLevel::kWarning, "resource_removal_waits", name + "/removal",
-               {{"resource", name}, {"branches", left}});
+    log_.Write(LogLevel::kInfo, "resource_removal_waits", name + "/removal/" + reason,
+               {{"resource", name}, {"reason", reason}});
   }
-  for (Resource* resource : idle) Remove(*resource);
 }
 
-// A committed branch counts until its transaction has ended, because a new leader asks again.
-size_t ResourceChanges::BranchesLeft(Resource& resource) const {
-  const auto remembered = std::ranges::count_if(journal_.words(), [&](const auto& word) {
-    return word.first.bqual.resource == resource.name();
-  });
-  const size_t listed =
-      resource.withheld() || !resource.Outage().empty() ? 0 : resource.scan().left_count();
-  return std::max({resource.unfinished(), listed, static_cast<size_t>(remembered)});
+// A commit or a three-phase vote counts until its transaction has ended, because a new leader asks
+// for it again.
+std::string ResourceChanges::WhyNeeded(Resource& resource, MonotonicTime now) {
+  const auto is_own = [&](const auto& one) { return one.first.bqual.resource == resource.name(); };
+  if (resource.unfinished() > 0 || std::ranges::any_of(journal_.words(), is_own) ||
+      std::ranges::any_of(journal_.seats(), is_own)) {
+    return resource.withheld() ? "its branches can't end, because the policy does not grant it"
+                               : "its transactions have not ended";
+  }
+  const Removal& removal = removals_[resource.name()];
+  if (removal.released.size() < coordinators_.groups()) return "a leader has not released it";
+  const bool lists = !resource.withheld() && resource.Outage().empty();
+  if (lists && resource.scan().left_count() > 0 && now < removal.released_at + kOrphanWait)
+    return "its database lists prepared branches";
+  return "";
 }
 
 void ResourceChanges::Remove(Resource& resource) {
@@ -69,6 +91,7 @@ void ResourceChanges::Remove(Resource& resource) {
   }
   for (const Gid& gid : ended) branches_.Erase(gid);
   const std::string name = resource.name();
+  removals_.erase(name);
   locks_.Remove(resource);
   health_.Remove(name);
   sessions_.Remove(name);

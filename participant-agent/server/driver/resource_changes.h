@@ -2,7 +2,10 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <memory>
+#include <set>
+#include <string>
 
 #include "participant-agent/server/driver/lock_monitor.h"
 #include "participant-agent/server/driver/session_monitor.h"
@@ -35,12 +38,18 @@ class ResourceChanges {
   void On(const ResourceClosed& event);
   // Applies the leader's view of the policy's grants.
   void OnNewLeader(const Peer& peer);
-  // Removes the leaving resources that have no branch left.
+  void Released(const Peer& leader, const std::string& name);
+  // Removes the leaving resources that every leader has released, and that have no branch left.
   void Tick(MonotonicTime now);
 
  private:
-  // The branches for which the coordinators may still need this agent.
-  size_t BranchesLeft(Resource& resource) const;
+  struct Removal {
+    std::set<uint32_t> released;  // By the leaders of these groups.
+    MonotonicTime released_at;    // By the last one.
+  };
+
+  // Empty if the resource can be removed.
+  std::string WhyNeeded(Resource& resource, MonotonicTime now);
   void Remove(Resource& resource);
 
   const Journal& journal_;
@@ -53,6 +62,7 @@ class ResourceChanges {
   HealthReporter& health_;
   SessionMonitor& sessions_;
   Closer close_;
+  std::map<std::string, Removal> removals_;  // By resource.
   MonotonicTime due_;
 };
 

@@ -14,9 +14,7 @@ void Resources::Configure(std::vector<ResourceOptions> configured) {
   }
   for (const ResourceOptions& options : configured_) metrics_.Add(options.name);
   for (auto& [name, resource] : resources_) {
-    const auto now = std::ranges::find(configured_, name, &ResourceOptions::name);
-    resource.SetLeaving(now == configured_.end() ||
-                        !AreEqualButForPassword(*now, resource.options()));
+    if (!IsConfigured(name)) resource.SetLeaving();
   }
 }
 
@@ -53,6 +51,14 @@ std::vector<std::string> Resources::Names() const {
   for (const ResourceOptions& options : configured_) names.push_back(options.name);
   for (const auto& [name, resource] : resources_) {
     if (!IsConfigured(name)) names.push_back(name);
+  }
+  return names;
+}
+
+std::vector<std::string> Resources::Leaving() const {
+  std::vector<std::string> names;
+  for (const auto& [name, resource] : resources_) {
+    if (resource.leaving()) names.push_back(name);
   }
   return names;
 }

@@ -42,6 +42,7 @@ class Resources {
   bool CheckHistories() const { return check_histories_; }
   // The configured and the leaving resources.
   std::vector<std::string> Names() const;
+  std::vector<std::string> Leaving() const;
   std::vector<link::ServedResource> Served() const;
   void PublishGauges();
 

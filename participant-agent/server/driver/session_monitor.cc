@@ -29,7 +29,7 @@ void SessionMonitor::Tick(MonotonicTime now) {
   if (led) led_at_ = now;
   for (auto& [name, resource] : resources_.all()) {
     NoteOwnSessions(now, resource);
-    if (!led || !resource.accepted() || !resource.Outage().empty()) continue;
+    if (!led || !resource.accepted() || resource.withheld() || !resource.Outage().empty()) continue;
     const auto holders = watches_[name].Begin(now);
     if (!holders) continue;
     std::vector<adapters::AppHeldBranch> suspects;

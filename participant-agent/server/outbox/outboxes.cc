@@ -1,5 +1,6 @@
 #include "participant-agent/server/outbox/outboxes.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "outbox/relay/sealing_manager.h"
@@ -15,7 +16,8 @@ Result<std::unique_ptr<Outboxes>> Outboxes::Open(const Options& options) {
 }
 
 Receivers::Changes Outboxes::Reload(const Options& options) {
-  Receivers::Changes changes = receivers_.Read(options);
+  Receivers::Changes changes =
+      receivers_.Read(options, [&](const Receiver& service) { return IsNeeded(service, options); });
   std::set<outbox::Metrics::Names> shown;
   for (const auto& [one, service] : receivers_.All())
     shown.emplace(one.resource, one.settings.name);
@@ -23,15 +25,35 @@ Receivers::Changes Outboxes::Reload(const Options& options) {
   return changes;
 }
 
+bool Outboxes::IsNeeded(const Receiver& service, const Options& options) {
+  const std::string& resource = service.options.resource;
+  const std::string& name = service.options.settings.name;
+  MutexLock lock(mutex_);
+  if (open_services_.contains(name)) return true;
+  if (std::ranges::count(options.resources, resource, &ResourceOptions::name) == 0) return false;
+  const outbox::DestinationMetrics& backlog = metrics_.Of(resource, name);
+  return backlog.up.value() == 0 || backlog.messages.value() > 0;
+}
+
+void Outboxes::Closed(const std::string& resource) {
+  MutexLock lock(mutex_);
+  // Only a later survey of the backlog includes the service's last try.
+  if (const auto service = open_services_.extract(resource))
+    metrics_.Of(service.mapped(), resource).up.Set(0);
+}
+
 std::unique_ptr<adapters::ResourceManager> Outboxes::Extend(
-    const ResourceOptions& resource, std::unique_ptr<adapters::ResourceManager> manager) const {
+    const ResourceOptions& resource, std::unique_ptr<adapters::ResourceManager> manager) {
   if (!resource.service_of.empty()) {
+    MutexLock lock(mutex_);
+    open_services_[resource.name] = resource.service_of;
     return outbox::AsService(std::move(manager), {.name = resource.name,
                                                   .resource = resource.service_of,
                                                   .kind = resource.kind,
                                                   .body_bytes_max = resource.try_bytes_max,
-                                                  .make_client = [this, name = resource.name] {
-                                                    return receivers_.MakeTryClient(name);
+                                                  .make_client = [this, resource] {
+                                                    return receivers_.MakeTryClient(
+                                                        resource.service_of, resource.name);
                                                   }});
   }
   return outbox::WithSeals(std::move(manager), *adapters::FindKind(resource.kind),

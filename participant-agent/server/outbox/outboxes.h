@@ -2,6 +2,7 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <memory>
 #include <string>
 
@@ -23,19 +24,28 @@ class Outboxes {
 
   // Adds the seals of a database, or the tries of a service.
   std::unique_ptr<adapters::ResourceManager> Extend(
-      const ResourceOptions& resource, std::unique_ptr<adapters::ResourceManager> manager) const;
+      const ResourceOptions& resource, std::unique_ptr<adapters::ResourceManager> manager);
   // `manager`, `driver` and this object must outlive the result.
   std::unique_ptr<Outbox> Start(const ResourceOptions& resource, adapters::ResourceManager& manager,
                                 EventInbox& driver, std::function<void()> probe_soon);
+
+  // The manager that Extend has returned for this resource is destroyed.
+  void Closed(const std::string& resource) EXCLUDES(mutex_);
 
   void Expose(metrics::Page& page) const { metrics_.Expose(page); }
 
  private:
   explicit Outboxes(Options options) : options_(std::move(options)) {}
 
+  // A removed service must still receive the confirms and cancels of its tries.
+  bool IsNeeded(const Receiver& service, const Options& options) EXCLUDES(mutex_);
+
   const Options options_;
   Receivers receivers_;
   outbox::Metrics metrics_;
+  Mutex mutex_;
+  // The resource of each service that may still send tries.
+  std::map<std::string, std::string> open_services_ GUARDED_BY(mutex_);
 };
 
 }  // namespace assent::agent

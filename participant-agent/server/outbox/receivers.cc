@@ -11,12 +11,12 @@ namespace {
 
 class CurrentTryClient final : public outbox::TryClient {
  public:
-  CurrentTryClient(const Receivers& receivers, std::string service)
-      : receivers_(receivers), service_(std::move(service)) {}
+  CurrentTryClient(const Receivers& receivers, std::string resource, std::string service)
+      : receivers_(receivers), resource_(std::move(resource)), service_(std::move(service)) {}
 
   Result<Response> Post(const outbox::Message& message) override {
     for (const Receiver& one : receivers_.All()) {
-      if (!one.service || one.options.settings.name != service_) continue;
+      if (one.options.resource != resource_ || one.options.settings.name != service_) continue;
       if (one.options.settings == settings_) break;
       settings_ = one.options.settings;
       MutexLock lock(mutex_);
@@ -33,6 +33,7 @@ class CurrentTryClient final : public outbox::TryClient {
 
  private:
   const Receivers& receivers_;
+  const std::string resource_;
   const std::string service_;
   outbox::DestinationSettings settings_;
   Mutex mutex_;  // Held to replace or to cancel the client.
@@ -57,7 +58,8 @@ void AddResourcesOfMissing(const std::vector<Receiver>& wanted, const std::vecto
 
 }  // namespace
 
-Receivers::Changes Receivers::Read(const Options& options) {
+Receivers::Changes Receivers::Read(const Options& options,
+                                   const std::function<bool(const Receiver&)>& is_needed) {
   const std::vector<Receiver> before = All();
   std::vector<Receiver> now;
   Changes changes;
@@ -80,6 +82,13 @@ Receivers::Changes Receivers::Read(const Options& options) {
       });
     }
   }
+  for (const Receiver& old : before) {
+    const bool replaced = std::ranges::any_of(now, [&](const Receiver& one) {
+      return one.options.resource == old.options.resource &&
+             one.options.settings.name == old.options.settings.name;
+    });
+    if (old.service && !replaced && is_needed(old)) now.push_back(old);
+  }
   AddResourcesOfMissing(now, before, &changes.resources);
   AddResourcesOfMissing(before, now, &changes.resources);
   MutexLock lock(mutex_);
@@ -92,8 +101,9 @@ std::vector<Receiver> Receivers::All() const {
   return receivers_;
 }
 
-std::unique_ptr<outbox::TryClient> Receivers::MakeTryClient(const std::string& service) const {
-  return std::make_unique<CurrentTryClient>(*this, service);
+std::unique_ptr<outbox::TryClient> Receivers::MakeTryClient(const std::string& resource,
+                                                            const std::string& service) const {
+  return std::make_unique<CurrentTryClient>(*this, resource, service);
 }
 
 }  // namespace assent::agent

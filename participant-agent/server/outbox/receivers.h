@@ -1,6 +1,7 @@
 // The current settings of an agent's destinations and services, with their secrets.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <set>
 #include <string>
@@ -27,11 +28,14 @@ class Receivers {
   };
   // Takes the tables of `options`, and reads their secrets. If a secret is unreadable or invalid,
   // that is logged, and its receiver stays as it was.
-  Changes Read(const Options& options) EXCLUDES(mutex_);
+  // A service that `options` lacks stays as long as `is_needed` returns true for it.
+  Changes Read(const Options& options, const std::function<bool(const Receiver&)>& is_needed)
+      EXCLUDES(mutex_);
 
   std::vector<Receiver> All() const EXCLUDES(mutex_);
   // The result uses the service's current settings for each try, and must not outlive this object.
-  std::unique_ptr<outbox::TryClient> MakeTryClient(const std::string& service) const;
+  std::unique_ptr<outbox::TryClient> MakeTryClient(const std::string& resource,
+                                                   const std::string& service) const;
 
  private:
   mutable Mutex mutex_;

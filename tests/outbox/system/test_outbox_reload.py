@@ -3,6 +3,7 @@ from assent_testkit.outbox.cluster import OutboxCluster, service_of
 from assent_testkit.outbox.databases import BOTH, PG, shared_databases
 from assent_testkit.outbox.receivers import note
 from assent_testkit.testbed import unique
+from assent_testkit.timeouts import HANG_TIMEOUT
 from assent_testkit.waiting import wait_until
 from outbox_case import OutboxCase
 
@@ -33,7 +34,26 @@ class Reload(OutboxCase):
             agent.reload()
             wait_until("the service is removed", lambda a=agent: a.logged("resource_removed"))
             self.assertIsNone(agent.metric(series))
+            wait_until("its relay has stopped", lambda a=agent, r=resource: a.metric(
+                f'outbox_up{{resource="{r}",destination="{service_of(r)}"}}') is None)
             bed.ctl("", "outbox", "remove", resource, "events")
+
+    def test_a_removed_service_receives_the_confirm_of_its_last_try(self):
+        bed = self.start(OutboxCluster(shared_databases()))
+        agent, original = bed.agents[PG], bed.agents[PG].tables
+        bed.install()
+        bed.add_service(PG, service_of(PG))
+        agent.reload()
+        agent.wait_for(f'outbox_up{{resource="{PG}",destination="{service_of(PG)}"}}', 1)
+        bed.wait_for_hellos(agent)
+        with bed.application().transaction(timeout=HANG_TIMEOUT) as tx:
+            (_, _, id), = tx.execute(service_of(PG), "TRY reserve(%s)", note(unique(), [])).rows
+            agent.tables = original
+            agent.reload()
+            wait_until("the removal waits", lambda: agent.logged("resource_removal_waits"))
+        self.wait_until_drained(PG)
+        self.assertEqual(bed.service.effects(id), {"try", "confirm"})
+        wait_until("the service is removed", lambda: agent.logged("resource_removed"))
 
     def test_a_replaced_secret_is_read_and_a_broken_one_is_not(self):
         bed = self.start(OutboxCluster(shared_databases()).add_defaults())
