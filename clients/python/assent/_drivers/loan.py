@@ -1,6 +1,6 @@
 """How the owner of a connection lets a join finish its branch (docs/internals/held-joins.md)."""
 from abc import ABC, abstractmethod
-from typing import Any, Hashable
+from typing import Any, Hashable, List
 
 
 class Loan(ABC):
@@ -28,6 +28,11 @@ class Lease(Loan):
     It calls hold() at once (docs/internals/resumed-joins.md)."""
 
     owner: Hashable  # Only an equal one can resume the session.
+
+    @abstractmethod
+    def take_cursors(self) -> List[Any]:
+        """Called at the end of each call. Returns the blocking cursors that the framework has
+        created on the connection, which the parking closes."""
 
 
 class StandIn(Loan):

@@ -8,6 +8,7 @@ from unittest import mock
 
 import assent
 import django_setup
+import kept_cursors
 from assent_testkit.waiting import wait_until
 from django.conf import settings
 from django.db import IntegrityError, connections, transaction
@@ -15,7 +16,7 @@ from django.http import Http404, HttpResponse
 from django.test import Client, override_settings
 from django.urls import path
 from entries import SESSION_ID, execute, insert, require
-from resumed_setup import ResumedTest, call, in_new_thread
+from resumed_setup import ResumedTest, call, in_new_thread, outside_calls
 
 ALIASES = ("default", "stock")
 JOIN, VIEW = "assent.django.JoinMiddleware", "assent.django.Middleware"
@@ -104,6 +105,10 @@ def failing(error: Exception, value: str = "undone") -> Work:
 
 def sql(text: str, alias: str = "default") -> Work:
     return lambda: execute(connections[alias], text)
+
+
+def posting(alias: str) -> kept_cursors.Post:
+    return lambda tx, work: post(tx, lambda: work(alias))
 
 
 class Resumed(ResumedTest):
@@ -256,6 +261,44 @@ class Resumed(ResumedTest):
                 post(tx, rows)
                 raise ZeroDivisionError
         self.assert_kept("a", "a")
+
+    def test_cursor_that_outlives_its_call_is_refused(self) -> None:
+        def of_django(alias: str) -> Any:
+            return connections[alias].cursor().execute
+
+        def of_driver(alias: str) -> Any:
+            return connections[alias].cursor().cursor.execute
+
+        for keep in (of_django, of_driver):
+            for alias, kept in zip(ALIASES, (("call1 call3", ""), ("", "call1 call3"))):
+                self.empty()
+                kept_cursors.check_refused(self, posting(alias), keep, outside_calls)
+                self.assert_kept(*kept)
+
+    def test_cursor_older_than_its_call_is_refused_in_a_later_one(self) -> None:
+        def serve(headers: Dict[str, str]) -> Tuple[int, Optional[str]]:
+            with integration.join(headers) as join:
+                add("a")
+            return 200, join.reply_headers()["assent-receipt"]
+
+        def later() -> None:
+            rows()
+            for cursor in cursors:
+                with self.assertRaisesRegex(Exception, kept_cursors.REFUSED):
+                    cursor.execute(insert("late"))
+
+        cursors = [connections[alias].cursor() for alias in ALIASES]
+        with self.client.transaction() as tx:
+            call(tx, serve)
+            self.assertEqual(post(tx, later)[0], 200)
+        self.assert_kept("a", "a")
+
+    def test_late_write_on_the_connection_of_the_driver_aborts(self) -> None:
+        def keep(alias: str) -> Any:
+            return functools.partial(execute, connections[alias].connection)
+
+        for alias in ALIASES:
+            kept_cursors.check_aborts(self, posting(alias), keep, outside_calls)
 
     def test_closed_connection_aborts(self) -> None:
         def closes() -> None:

@@ -28,6 +28,11 @@ def in_new_thread(work: Callable[[], T]) -> T:
         return thread.submit(work).result()
 
 
+def outside_calls(work: Callable[..., T], *arguments: Any) -> T:
+    """As a worker does that takes its jobs from a queue."""
+    return in_new_thread(lambda: work(*arguments))
+
+
 class ResumedTest(EntriesTest):
     """All its clients have safeguards."""
 

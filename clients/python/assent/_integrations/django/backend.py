@@ -1,9 +1,12 @@
 """The methods of a Django database backend that differ inside a scope. Outside one, the backend is
 Django's own."""
+import functools
+import weakref
 from contextvars import ContextVar
 from typing import TYPE_CHECKING, Any, Callable, Optional
 
 from ..._branch import scope, surroundings
+from ..._drivers.detection import behind_proxies
 from .member import Membership
 from .write_guard import guard_against, guard_thread, inherited_rules
 
@@ -57,6 +60,17 @@ class ScopeMixin(_Base):  # type: ignore[misc]
             elif inherited_rules():
                 guard_thread(self)
         return super().cursor()
+
+    @functools.cached_property
+    def driver_cursors(self) -> "weakref.WeakSet[Any]":
+        """Also those from outside a scope, because a later call may park their connection."""
+        return weakref.WeakSet()
+
+    def create_cursor(self, name: Optional[str] = None) -> Any:
+        cursor = super().create_cursor(name)
+        # Django's backend for MySQL wraps it.
+        self.driver_cursors.add(behind_proxies(getattr(cursor, "cursor", cursor)))
+        return cursor
 
     def validate_no_broken_transaction(self) -> None:
         """Django's cursors call it before each statement."""

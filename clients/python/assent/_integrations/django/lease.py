@@ -1,7 +1,8 @@
 """A connection that a parking has taken from one of Django's database objects. Each call of the
 transaction puts it into the database object of its own thread."""
-from typing import Any, Optional
+from typing import Any, List, Optional
 
+from ..._drivers.detection import behind_proxies
 from ..._drivers.loan import Lease
 from .spares import Spare, Spares, close, release, withhold
 
@@ -14,7 +15,7 @@ class DatabaseLease(Lease):
         self.owner = wrapper.alias
         self.connection = wrapper.driver_connection
         self.closed = False  # The application has asked for that.
-        self._first = wrapper
+        self._first = self._user = wrapper
         self._pool = getattr(wrapper, "pool", None)
         self._spare: Optional[Spare] = None
         self._close_at = wrapper.close_at
@@ -23,6 +24,7 @@ class DatabaseLease(Lease):
 
     def put_into(self, wrapper: Any) -> None:
         self._displaced, wrapper.driver_connection = wrapper.driver_connection, self.connection
+        self._user = wrapper
         release(self.connection)
         _forget_search_path(wrapper)
 
@@ -33,6 +35,12 @@ class DatabaseLease(Lease):
         withhold(self.connection)
         self._spare = self._spare or Spare(self.connection, self._close_at, spares.generation)
         _forget_search_path(wrapper)
+
+    def take_cursors(self) -> List[Any]:
+        connection, known = behind_proxies(self.connection), self._user.driver_cursors
+        cursors = [one for one in list(known) if behind_proxies(one.connection) == connection]
+        known.difference_update(cursors)
+        return cursors
 
     def is_contended(self) -> bool:
         return bool(self._pool and self._pool.get_stats().get("requests_waiting"))

@@ -403,8 +403,8 @@ class Membership:
     def _admit(self, sql: Any, cursor: Any) -> None:
         if self._lease is not None and (behind_proxies(cursor.connection) !=
                                         behind_proxies(self._lease.connection)):
-            raise self._unit.refuse(f"a cursor of {self.wrapper.alias!r} is older than the join, "
-                                    "and belongs to another session: create another")
+            raise self._unit.refuse(f"a cursor of {self.wrapper.alias!r} is closed, or is older "
+                                    "than the join: create another")
         if (rules := inherited_rules()) and rules.thread is None:  # The work of an earlier scope.
             refuse_stray_write(sql, self.wrapper, rules)
         if not self.lost and self._was_ended():

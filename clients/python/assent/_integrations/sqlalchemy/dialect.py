@@ -11,8 +11,8 @@ from sqlalchemy.engine.default import DefaultDialect
 from ..._transaction import running
 from ..._transaction.join import JoinCore
 from ...errors import InvalidArgument
-from . import loan, usage, watch
-from .member import KEY, NO_TURN, info_of, membership_of
+from . import loan, parked, usage, watch
+from .member import KEY, NO_TURN, Membership, info_of, membership_of
 from .solo import CLEAN
 
 if TYPE_CHECKING:
@@ -81,6 +81,8 @@ class ScopeDialect(_Base):  # type: ignore[misc]
                 raise watch.refuse_bypass(unit, self)
             if not self.assent_independent:
                 unit.check_outside_read(self.assent_resource)
+        if isinstance(membership, Membership) and isinstance(membership.loan, loan.PoolLease):
+            parked.check_statement(membership, pooled.info)
         replacement, text, used = watch.screen(self, pooled, sql)
         run = functools.partial(execute, cursor, replacement or given, *parameters, context)
         if used is not None:

@@ -1,11 +1,12 @@
 """Lets a join keep a connection of SQLAlchemy's pool until the decision."""
 import inspect
-from typing import Any, Awaitable, Callable, Dict, Hashable, Optional
+from typing import Any, Awaitable, Callable, Dict, Hashable, List, Optional
 
 from sqlalchemy.pool import NullPool, QueuePool
 
 from ..._drivers.loan import Lease, Loan
 from ..._transaction.unit import Unit
+from .parked import Cursors
 
 
 def max_overflow(pool_class: type, arguments: Dict[str, Any]) -> Optional[int]:
@@ -36,11 +37,16 @@ class PoolLoan(Loan):
 
 class PoolLease(PoolLoan, Lease):
     def __init__(self, pool: Any, check_in: Callable[[bool], Awaitable[None]],
-                 overflow_limit: Optional[int], owner: Hashable, state: Any) -> None:
+                 overflow_limit: Optional[int], owner: Hashable, state: Any,
+                 cursors: Cursors) -> None:
         """`state`: what a later call needs to use the connection."""
         super().__init__(pool, check_in, overflow_limit)
         self.owner = owner
         self.state = state
+        self._cursors = cursors
+
+    def take_cursors(self) -> List[Any]:
+        return self._cursors.take()
 
 
 def is_exclusive(pool: Any) -> bool:

@@ -30,6 +30,7 @@ from . import watch
 from .loan import PoolLease, is_exclusive, loan_of
 from .member import AUTOCOMMIT, NO_TURN, Membership, Pooled, await_
 from .nesting import Nesting
+from .parked import Cursors
 from .solo import Solo
 from .usage import Usage, resource_of
 
@@ -491,7 +492,7 @@ class OuterScope(_Scope):
             elif not self.unit.shared.test_mode:
                 shared.membership = Membership(self, self.unit, Pooled(connection))
                 if connection is not bind:
-                    shared.membership.loan = self._loan(shared)
+                    shared.membership.loan = self._loan(shared, shared.membership, connection)
                 shared.membership.begin()
         except BaseException:
             if shared.held:  # The parking returns it.
@@ -512,7 +513,7 @@ class OuterScope(_Scope):
                                            isinstance(error, exc.TimeoutError))
             raise
 
-    def _loan(self, shared: _Shared) -> Optional[Loan]:
+    def _loan(self, shared: _Shared, membership: Membership, connection: Any) -> Optional[Loan]:
         pool, dialect = shared.bind.pool, shared.bind.dialect
         check_in = functools.partial(self._check_in, shared)
         if not isinstance(self.unit, CallCore):
@@ -521,7 +522,8 @@ class OuterScope(_Scope):
             raise self.unit.refuse(f"{resource_of(dialect)}: {type(pool).__name__} shares its "
                                    "connections, so a join can't keep one: use QueuePool or "
                                    "NullPool")
-        return PoolLease(pool, check_in, dialect.assent_max_overflow, dialect, shared)
+        return PoolLease(pool, check_in, dialect.assent_max_overflow, dialect, shared,
+                         Cursors(membership, connection.connection))
 
     def on_commit(self) -> None:
         raise self.unit.refuse("commit() was called on a Connection of the transaction: call it on "

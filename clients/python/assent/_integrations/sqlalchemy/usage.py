@@ -87,6 +87,9 @@ class Usage:
     def give_to(self, level: Optional[Level]) -> None:
         self.user, self._caller, self.last_used = level, scope.caller(), next_serial()
 
+    def is_given_to(self, caller: object) -> bool:
+        return self._caller is caller
+
     def screen(self, text: Text) -> bool:
         """Before each statement. False: it must not run."""
         if self.was_ended():

@@ -209,7 +209,14 @@ class CallCore(JoinCore):
                           not (self._spoiled or self.sealed))
         await super().leave(error)
 
+    async def _close_cursors(self) -> None:
+        """They could otherwise write between calls, or into a later call."""
+        self.sealed = True
+        for session in list(self._sessions.values()):
+            await session.close_cursors()
+
     async def _prepare(self) -> None:
+        await self._close_cursors()
         await prepare_all(self.shared.io, [own for own in self.own if not self._is_parked(own)])
         for session in self._sessions.values():
             self._wrote |= await session.keep_call()
@@ -233,6 +240,7 @@ class CallCore(JoinCore):
         return request
 
     async def _abort(self) -> None:
+        await self._close_cursors()
         if not (self._can_undo() and await self._undo()):
             await super()._abort()
 

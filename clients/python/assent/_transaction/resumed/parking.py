@@ -146,6 +146,9 @@ class Parking(JoinCore):
         """An error that a call has handled is not the cause of a failure here."""
         for own in self.own:
             own.guard.last_failure = None
+        for session in self.sessions.values():
+            if isinstance(session, OwnSession):
+                await session.unpark()
 
     async def release(self, kept: bool) -> None:
         for resource, session in self.sessions.items():

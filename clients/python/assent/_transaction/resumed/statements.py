@@ -13,6 +13,9 @@ COUNT_WRITES = (
     "SHOW SESSION STATUS WHERE Variable_name IN ('Com_insert', 'Com_insert_select', 'Com_replace', "
     "'Com_replace_select', 'Com_update', 'Com_update_multi', 'Com_delete', 'Com_delete_multi', "
     "'Com_load')")
+# On PostgreSQL, a session is read-only between calls. The release of the savepoint ends that.
+PARK = ["SAVEPOINT assent_parked", "SET TRANSACTION READ ONLY"]
+UNPARK = ["RELEASE SAVEPOINT assent_parked"]
 _MYSQL_TIMEOUTS = ("innodb_lock_wait_timeout", "lock_wait_timeout")
 
 
