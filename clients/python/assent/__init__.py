@@ -12,7 +12,7 @@ from ._integrations import frameworks as _frameworks
 from ._transaction.batch import BatchResult
 from ._transaction.outgoing import Call, acknowledge
 from ._transaction.shared import Patience
-from ._transport.channels import Tls
+from ._transport.tls_files import Tls
 from ._values.parameters import Json
 from ._values.results import Row, Rows
 from .aio import AsyncClient, AsyncSnapshot, AsyncTransaction

@@ -15,8 +15,8 @@ from ._transaction.modes import new_join, new_transaction
 from ._transaction.shared import Patience, Shared
 from ._transaction.snapshot import SnapshotCore
 from ._transport.agents import Addresses
-from ._transport.channels import Tls
 from ._transport.io import BlockingIo, finish
+from ._transport.tls_files import Tls
 from ._values.options import BeginOptions, SessionOptions
 from ._values.placeholders import collect
 from ._values.results import Row, Rows

@@ -3,18 +3,19 @@ import functools
 import time
 import weakref
 from contextlib import suppress
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from typing import Callable, ClassVar, List, Optional, Sequence, Set, Union
 
 from .._transport import environment
 from .._transport.agent_directory import DEFAULT_AGENT, AgentDirectory
 from .._transport.agents import Addresses, Agents
 from .._transport.attendance import Attendance
-from .._transport.channels import Tls, entries
+from .._transport.channels import entries
 from .._transport.coordinators import Coordinators, may_ask_again
 from .._transport.failure import CallFailed
 from .._transport.io import Io
 from .._transport.kinds import Kinds
+from .._transport.tls_files import Tls, security_of
 from .._values import replies
 from .._values.hosts import Entries, Hosts
 from .._values.log import log
@@ -100,21 +101,20 @@ class Shared:
             agents = environment.agents()
         if isinstance(coordinators, str):
             coordinators = entries(coordinators)
-        if agent_tls is None and tls is not None:
-            agent_tls = replace(tls, server_name="")
+        security, agent_security = security_of(tls, agent_tls)
         self.agents_configured = agents is not None
         self.activity = Activity(io)
         self.io = io
         self.closings = 0  # A closed client can be used again.
         self.warned_of_untracked_joins = False
         self.patience = patience
-        self.coordinators = Coordinators(io, coordinators, tls, patience.one_try)
+        self.coordinators = Coordinators(io, coordinators, security, patience.one_try)
         if test_mode:
             self.coordinators.refusal = "test mode has no coordinator: run this test with a cluster"
             log.warning("Assent is in test mode: transactions are not atomic across databases or "
                         "services")
         self.agents = Agents(
-            io, () if agents is None else agents, agent_tls, patience.work,
+            io, () if agents is None else agents, agent_security, patience.work,
             AgentDirectory(io, self.coordinators, DEFAULT_AGENT if agents is None else None),
             tls_optional)
         self.kinds = Kinds(self.coordinators)

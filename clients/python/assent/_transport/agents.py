@@ -14,9 +14,10 @@ from ..v1 import branch_service_pb2_grpc, common_pb2
 from .agent_choice import AgentChoice, Refusal, refusal_of
 from .agent_directory import DEFAULT_AGENT, LOOKUP_INTERVAL, AgentDirectory
 from .backoff import Backoff, left
-from .channels import Server, Tls, agent_entry, check_address, entries
+from .channels import Server, agent_entry, check_address, entries
 from .failure import CallFailed, Failure, denied_work, read
 from .io import Io
+from .tls_files import Security
 
 Addresses = Union[str, Sequence[str], Mapping[str, Union[str, Sequence[str]]]]
 
@@ -70,14 +71,13 @@ class _Retries:
 
 
 class Agents:
-    def __init__(self, io: Io, addresses: Addresses, tls: Optional[Tls], retry_for: float,
-                 directory: AgentDirectory, tls_optional: bool) -> None:
+    def __init__(self, io: Io, addresses: Addresses, security: Optional[Security],
+                 retry_for: float, directory: AgentDirectory, tls_optional: bool) -> None:
         """`tls_optional`: configured agents that do not speak TLS are used without it."""
         self._io = io
         self._directory = directory
         self._retry_for = retry_for
-        self._tls = tls
-        self._credentials = None if tls is None else tls.credentials()
+        self._security = security
         self._servers: Dict[str, Server] = {}
         if isinstance(addresses, Mapping):
             self._choice = AgentChoice({resource: self._listed(given)
@@ -100,8 +100,7 @@ class Agents:
         address = check_address("agents", given)
         if address not in self._servers:
             self._servers.setdefault(address, Server(
-                self._io, address, self._tls, self._credentials,
-                branch_service_pb2_grpc.BranchServiceStub))
+                self._io, address, self._security, branch_service_pb2_grpc.BranchServiceStub))
         return self._servers[address]
 
     async def _candidates(self, resource: str, request: Any, since: float,
@@ -159,6 +158,7 @@ class Agents:
         unclear = False
         retries = _Retries(self._io, self._retry_for, deadline)
         while True:
+            await server.renew(left(deadline))
             try:
                 reply = await self._io.call(getattr(server.stub, verb), request,
                                             left(deadline) + _DEADLINE_SLACK)

@@ -1,8 +1,10 @@
 """Lets the coordinator notice when this process dies, so that what it has not committed is rolled
 back after seconds. One thread holds a call open there, over a connection of its own."""
+import math
 import os
 import secrets
 import threading
+import time
 import weakref
 from typing import Any, Callable, Dict, List, Optional
 
@@ -90,19 +92,27 @@ class _Place:
         self._calling = threading.Lock()  # Held by our thread while it is inside of gRPC.
         self._thread: Optional[threading.Thread] = None
         self._call: Any = None
+        self._server: Optional[Server] = None
+        self._stuck_at = math.inf  # If the call is still unanswered then.
         self.answered = threading.Event()
         self._ending = threading.Event()
 
     def attend(self, address: str) -> None:
         """A transaction was begun there."""
-        if address == self.address:
+        if self._attends(address):
             return
         with self._lock:
-            if address == self.address:
+            if self._attends(address):
                 return
             self._stop()
             self.address = address
             self._start()
+
+    def _attends(self, address: str) -> bool:
+        """With certificates that have expired, the call would wait for a connection forever."""
+        server = self._server
+        return address == self.address and not (
+            time.monotonic() > self._stuck_at and server is not None and server.outdated)
 
     def stop(self) -> None:
         with self._lock:
@@ -127,10 +137,12 @@ class _Place:
         self._thread = None
 
     def _run(self, address: str, ending: threading.Event) -> None:
-        server = self._dial(address)
+        server = self._server = self._dial(address)
         before = None
         while not ending.is_set():
             with self._calling:
+                finish(server.renew(_RENEWED_EVERY))
+                self._stuck_at = time.monotonic() + _RENEWED_EVERY
                 call = self._call = server.stub.Attend(api.AttendRequest(client=self.client),
                                                        wait_for_ready=True)
                 if ending.is_set():  # Whoever set it may have seen the call before.
@@ -150,6 +162,7 @@ class _Place:
                         self.address = ""  # Denied, or not the leader: wait for the next Begin.
                         break
                 finally:
+                    self._stuck_at = math.inf
                     self.answered.set()
                 if before is not None:
                     before.cancel()

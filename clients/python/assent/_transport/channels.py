@@ -2,53 +2,20 @@
 import ipaddress
 import os
 import threading
-from dataclasses import dataclass
+import time
 from typing import Any, Callable, List, NamedTuple, Optional, Tuple
 from urllib.request import proxy_bypass
 
 import grpc
 
 from ..errors import InvalidArgument
-from . import forks
+from . import forks, tls_files
 from .io import AsyncIo, BlockingIo, ChannelOptions, Io
+from .tls_files import Credentials, Security
 
 _REPLY_BYTES_MAX = 16 << 20  # Results have at most 12 MiB, plus their wrapping.
-
-
-@dataclass(frozen=True)
-class Tls:
-    """Paths of PEM files, read when a client is created. Renewed certificates need a new client."""
-
-    # The CA certificates that verify the servers.
-    ca_file: str
-    # The client's certificate and private key, if the servers require them.
-    cert_file: str = ""
-    key_file: str = ""
-    # The name to verify in a server's certificate. Default: the host of its address.
-    server_name: str = ""
-
-    def credentials(self) -> grpc.ChannelCredentials:
-        if bool(self.cert_file) != bool(self.key_file):
-            given, missing = (("cert_file", "key_file") if self.cert_file else
-                              ("key_file", "cert_file"))
-            raise InvalidArgument(f"{given} is set without {missing}: set both, or neither")
-        return grpc.ssl_channel_credentials(
-            read_pem("ca_file", self.ca_file), read_pem("key_file", self.key_file),
-            read_pem("cert_file", self.cert_file))
-
-
-def read_pem(option: str, path: str) -> Optional[bytes]:
-    if not path:
-        return None
-    try:
-        with open(path, "rb") as file:
-            content = file.read()
-    except OSError as error:
-        raise InvalidArgument(f"{option} '{path}' can't be read: {error.strerror}") from error
-    if b"-----BEGIN " not in content:
-        raise InvalidArgument(f"{option} '{path}' is not a PEM file: it must contain "
-                              "-----BEGIN")
-    return content
+_NO_METHOD = "/assent.v1.Handshake/None"  # Its refusal shows that the handshake has succeeded.
+_NOT_CONNECTED = (grpc.StatusCode.UNAVAILABLE, grpc.StatusCode.DEADLINE_EXCEEDED)
 
 
 def is_address(address: str) -> bool:
@@ -95,7 +62,7 @@ def is_unproxied_tcp(target: str) -> bool:
     return not proxied and not target.startswith("unix:")
 
 
-def _options(target: str, tls: Optional[Tls], connect_max: float) -> ChannelOptions:
+def _options(target: str, server_name: str, connect_max: float) -> ChannelOptions:
     options: List[Tuple[str, Any]] = [
         ("grpc.max_receive_message_length", _REPLY_BYTES_MAX),
         # Repeating is our business: we know which repeats are safe.
@@ -116,13 +83,14 @@ def _options(target: str, tls: Optional[Tls], connect_max: float) -> ChannelOpti
     ]
     if not _goes_by_proxy(target):
         options.append(("grpc.enable_http_proxy", 0))
-    if tls is not None and tls.server_name:
-        options.append(("grpc.ssl_target_name_override", tls.server_name))
+    if server_name:
+        options.append(("grpc.ssl_target_name_override", server_name))
     return options
 
 
 class _Link(NamedTuple):
     place: object
+    credentials: Optional[Credentials]
     channel: Any
     stub: Any
 
@@ -130,32 +98,69 @@ class _Link(NamedTuple):
 class Server:
     """A server that is dialled at the first call, and anew in another process or event loop."""
 
-    def __init__(self, io: Io, address: str, tls: Optional[Tls], credentials: Any,
+    def __init__(self, io: Io, address: str, security: Optional[Security],
                  make_stub: Callable[[Any], Any], connect_max: float = 5) -> None:
         """`connect_max`: how many seconds TCP, TLS and the first words of HTTP/2 may take."""
         self.address = address
         self._io = io
-        self._tls = tls
-        self._credentials = None if address.startswith("unix:") else credentials
+        self._security = None if address.startswith("unix:") else security
         self._make_stub = make_stub
         self._connect_max = connect_max
         self._lock = threading.Lock()
         self._link: Optional[_Link] = None
+        self._renew_at = 0.0
 
     def _linked(self) -> _Link:
         place = self._io.place()
         with self._lock:
             if self._link is None or self._link.place != place:
-                dial = (self.address, self._credentials,
-                        _options(self.address, self._tls, self._connect_max))
-                forks.check(isinstance(self._io, AsyncIo), lambda: BlockingIo().channel(*dial))
-                channel = self._io.channel(*dial)
-                self._link = _Link(place, channel, self._make_stub(channel))
+                self._link = self._dial(place)
             return self._link
+
+    def _dial(self, place: object) -> _Link:
+        security = self._security
+        credentials = security.files.read() if security else None
+        dial = (self.address, credentials and credentials.for_grpc,
+                _options(self.address, security.server_name if security else "", self._connect_max))
+        forks.check(isinstance(self._io, AsyncIo), lambda: BlockingIo().channel(*dial))
+        channel = self._io.channel(*dial)
+        return _Link(place, credentials, channel, self._make_stub(channel))
+
+    @property
+    def outdated(self) -> bool:
+        """Whether the TLS files were replaced after its channel was made."""
+        link, security = self._link, self._security
+        return not (link is None or security is None or link.credentials is security.files.recent())
+
+    async def renew(self, timeout: float) -> None:
+        """Precedes a call. A channel of grpcio keeps its credentials, so replaced files need
+        another channel. That one takes over only if it connects: the server may not have the new
+        CA yet. The previous one closes when its last call has ended and nothing refers to it."""
+        if not self.outdated or time.monotonic() < self._renew_at:
+            return
+        old, timeout = self._linked(), min(timeout, self._connect_max)
+        self._renew_at = time.monotonic() + timeout + tls_files.CHECK_INTERVAL
+        new = self._dial(old.place)
+        try:
+            if await self._connects(new, timeout):
+                with self._lock:
+                    if self._link is old:
+                        self._link = new
+        finally:
+            self._renew_at = time.monotonic() + tls_files.CHECK_INTERVAL
+            if self._link is not new:
+                await self._io.close(new.channel)
+
+    async def _connects(self, link: _Link, timeout: float) -> bool:
+        try:
+            await self._io.call(link.channel.unary_unary(_NO_METHOD), b"", timeout)
+        except grpc.RpcError as error:
+            return error.code() not in _NOT_CONNECTED
+        return True
 
     def use_plaintext(self) -> None:
         with self._lock:
-            self._tls = self._credentials = self._link = None
+            self._security = self._link = None
 
     @property
     def stub(self) -> Any:

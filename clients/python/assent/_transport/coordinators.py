@@ -13,12 +13,12 @@ from ..v1.transaction_service_pb2 import GetRequest
 from . import greenlets
 from .backoff import Backoff, left
 from .begun_ahead import BegunAhead
-from .channels import Server, Tls, check_address, is_unproxied_tcp
+from .channels import Server, check_address, is_unproxied_tcp
 from .direct import PARKING_VERB, DirectPool
-from .encryption import context_of
 from .failure import CallFailed, Failure, read
 from .io import BlockingIo, Io, OneThreadIo, finish
 from .routes import NODES_MAX, Routes, group_of, term_of
+from .tls_files import Security
 
 # Seconds that dialling a node may take: its host may be down, and there are others to ask.
 _CONNECT_MAX_OF_SEVERAL = 2.0
@@ -61,15 +61,13 @@ class _Node(NamedTuple):
 
 
 class Coordinators:
-    def __init__(self, io: Io, addresses: Sequence[str], tls: Optional[Tls],
+    def __init__(self, io: Io, addresses: Sequence[str], security: Optional[Security],
                  try_timeout: float) -> None:
         if not 0 < len(addresses) <= NODES_MAX:
             raise InvalidArgument(f"coordinators has {len(addresses)} addresses: pass 1 to "
                                   f"{NODES_MAX}, all of the same cluster")
         self._io = io
-        self._tls = tls
-        self._credentials = None if tls is None else tls.credentials()
-        self._context = None if tls is None else context_of(tls)
+        self._security = security
         self._try_timeout = try_timeout
         self._connect_max = _CONNECT_MAX_OF_SEVERAL if len(addresses) > 1 else _CONNECT_MAX
         self._routes = Routes([check_address("coordinators", address) for address in addresses])
@@ -93,17 +91,9 @@ class Coordinators:
             return node
         for dropped in set(self._nodes).difference(self._routes.addresses):
             self._nodes.pop(dropped, None)
-        server = Server(self._io, address, self._tls, self._credentials, _Stub, self._connect_max)
-        return self._nodes.setdefault(address, _Node(server, self._direct_pool(server)))
-
-    def _direct_pool(self, server: Server) -> Optional[DirectPool]:
-        if not is_unproxied_tcp(server.address):
-            return None
-        if self._tls is None:
-            return DirectPool(self._io, server)
-        if self._context is None:
-            return None
-        return DirectPool(self._io, server, self._context, self._tls.server_name)
+        server = Server(self._io, address, self._security, _Stub, self._connect_max)
+        direct = DirectPool(self._io, server, self._security) if is_unproxied_tcp(address) else None
+        return self._nodes.setdefault(address, _Node(server, direct))
 
     async def call(self, verb: str, request: Any, give_up_at: float,
                    may_repeat: Callable[[Failure], bool],
@@ -184,6 +174,7 @@ class Coordinators:
     async def _try(self, address: str, verb: str, request: Any, timeout: float,
                    headers: Optional[Dict[str, str]]) -> Any:
         server, direct = self._node(address)
+        await server.renew(timeout)
         if not headers:
             reply = direct and await direct.call(verb, request, timeout)
             if reply is None:
@@ -208,7 +199,7 @@ class Coordinators:
 
     def dial(self, address: str) -> Server:
         """For the calls of one thread alone."""
-        return Server(OneThreadIo(), address, self._tls, self._credentials,
+        return Server(OneThreadIo(), address, self._security,
                       transaction_service_pb2_grpc.TransactionServiceStub, self._connect_max)
 
     def tell_now(self, verb: str, requests: Sequence[Any], timeout: float) -> None:

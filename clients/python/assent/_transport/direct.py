@@ -2,7 +2,6 @@
 fraction of grpcio's CPU time. Each carries one call at a time, so no reader thread is needed. Only
 the calls that wait at the server share one."""
 import os
-import ssl
 import time
 from collections import deque
 from typing import Any, Deque, Optional
@@ -18,6 +17,7 @@ from .failure import RpcFailed
 from .frames import IDLE_MAX, MESSAGE, Connection
 from .io import Io
 from .multiplexer import Multiplexer
+from .tls_files import Security
 
 # These calls may be repeated over gRPC if the connection breaks.
 _FIELDS = {"Begin": "begin", "Commit": "commit", "Rollback": "rollback",
@@ -37,13 +37,10 @@ _BUSY_CALLS, _BUSY_PAUSE = 8, 1.0
 class DirectPool:
     """The connections to one node. It needs no lock: a race costs one call over gRPC."""
 
-    def __init__(self, io: Io, server: Server, context: Optional[ssl.SSLContext] = None,
-                 server_name: str = "") -> None:
-        """`context`: None without TLS. `server_name`: by default the host of the address."""
+    def __init__(self, io: Io, server: Server, security: Optional[Security] = None) -> None:
         self._io = io
         self._server = server
-        self._context = context
-        self._server_name = server_name
+        self._security = security
         self._idle: Deque[Connection] = deque()
         self._multiplexer: Optional[Multiplexer] = None
         self._calls: Deque[None] = deque()  # One entry for each running call.
@@ -120,6 +117,14 @@ class DirectPool:
         except IndexError:
             return None
 
+    def _encryption(self, host: str) -> Optional[Encryption]:
+        if self._security is None:
+            return None
+        context = self._security.files.read().context
+        if context is None:
+            raise ValueError("only gRPC can use these TLS settings")
+        return Encryption(context, self._security.server_name or host)
+
     async def _open(self) -> Optional[Connection]:
         now = time.monotonic()
         if (self._grpc_calls < _BUSY_CALLS or now - self._answered_at >= _BUSY_PAUSE or
@@ -129,14 +134,13 @@ class DirectPool:
         host, _, port = self._server.address.rpartition(":")
         host = host.strip("[]")
         try:
+            encryption = self._encryption(host)
             offer = await self._io.call(self._server.stub.Offer, direct_pb2.DirectRequest(
                 purpose=direct_pb2.DIRECT_PURPOSE_TRANSACTIONS), _OPEN_TIMEOUT)
-            encryption = (None if self._context is None else
-                          Encryption(self._context, self._server_name or host))
             connected = await self._io.connect(host, int(port), _OPEN_TIMEOUT)
             connection = Connection(self._io, connected, encryption)
             await connection.open(offer.SerializeToString(), _OPEN_TIMEOUT)
-        except (grpc.RpcError, OSError, ValueError):  # The last for a name that ssl refuses.
+        except (grpc.RpcError, OSError, ValueError):  # The last for settings that ssl refuses.
             self._open_at = time.monotonic() + self._retry_delay
             self._retry_delay = min(2 * self._retry_delay, _RETRY_MAX)
             return None

@@ -1,24 +1,5 @@
 """TLS for direct connections. It works on bytes, so it suits both threads and event loops."""
 import ssl
-from typing import Optional
-
-from .channels import Tls
-
-
-def context_of(tls: Tls) -> Optional[ssl.SSLContext]:
-    """None if only gRPC can use these settings, or has to report what is wrong with them."""
-    if not (tls.ca_file and ssl.HAS_TLSv1_3):
-        return None
-    context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)  # It verifies the chain and the name.
-    context.minimum_version = ssl.TLSVersion.TLSv1_3
-    try:
-        context.load_verify_locations(tls.ca_file)
-        if tls.cert_file:
-            # Without a password, OpenSSL would prompt for that of an encrypted key.
-            context.load_cert_chain(tls.cert_file, tls.key_file, password="")
-    except OSError:
-        return None
-    return context
 
 
 class Encryption:

@@ -3,7 +3,8 @@ import os
 from typing import List, Optional
 
 from ..errors import InvalidArgument
-from .channels import Tls, agent_entry, check_address, entries, read_pem
+from .channels import agent_entry, check_address, entries
+from .tls_files import Tls, read_pem
 
 _COORDINATORS, _AGENTS = "ASSENT_COORDINATORS", "ASSENT_AGENTS"
 _CA, _CERT, _KEY, _NAME = _TLS = ("ASSENT_TLS_CA_FILE", "ASSENT_TLS_CERT_FILE",

@@ -12,9 +12,10 @@ from typing import Any, List
 from unittest import mock
 
 import assent
-from assent._transport import direct, encryption
+from assent._transport import direct
 from assent._transport.coordinators import Coordinators
 from assent._transport.frames import Connection
+from assent._transport.tls_files import Security, TlsFiles
 from assent_testkit.clients import PATIENCE
 from assent_testkit.cluster import shared
 from assent_testkit.timeouts import HANG_TIMEOUT
@@ -128,16 +129,15 @@ tls_key_file = "{self.directory}/ca/node1.key"
 
         subprocess.run([f"{BIN}/assentctl", "certs", "init", "other"], cwd=self.directory,
                        stdout=subprocess.PIPE, check=True)
-        other_ca = encryption.context_of(
-            replace(self.tls, ca_file=f"{self.directory}/other/ca.pem"))
+        other_ca = TlsFiles(replace(self.tls, ca_file=f"{self.directory}/other/ca.pem"))
         self.stop_timers_of_direct_connections()
         opening = Connection.open
         self.enterContext(mock.patch.object(Connection, "open", recorded))
-        for setting, value, said in (("_context", other_ca, "certificate verify failed"),
-                                     ("_server_name", "other", "Hostname mismatch")):
+        for security, said in ((Security(other_ca, ""), "certificate verify failed"),
+                               (Security(TlsFiles(self.tls), "other"), "Hostname mismatch")):
             errors: List[OSError] = []
             with assent.Client(self.address, tls=self.tls, patience=PATIENCE) as client:
-                setattr(self.pool_of(client), setting, value)
+                self.pool_of(client)._security = security
                 client.run(lambda _: None)
                 self.assertFalse(self.pool_of(client)._idle)
             self.assertEqual([type(error) for error in errors], [ssl.SSLCertVerificationError])
