@@ -200,14 +200,14 @@ class _Place:
         self._lock.release()
 
     def after_fork_in_child(self) -> None:
-        _of_parents.append(self._call)
+        _of_parents.extend([self._call, self._server])
         self._reset()
 
 
 _attendances: "weakref.WeakSet[Attendance]" = weakref.WeakSet()
 _all: "weakref.WeakSet[_Place]" = weakref.WeakSet()
 _held: List[_Place] = []  # During a fork.
-_of_parents: List[Any] = []  # Calls that a child must not end.
+_of_parents: List[Any] = []  # Calls and channels that a child must not end.
 
 
 def _before_fork() -> None:

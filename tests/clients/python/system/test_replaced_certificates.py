@@ -155,14 +155,15 @@ class ReplacedCertificates(unittest.TestCase):
     def test_half_replaced_files_keep_the_last_good_set(self) -> None:
         good, renewed = self.old.issue("service", "shop"), self.old.issue("service", "renewed")
         with assent.Client(self.node.address, **self.options) as client:
-            for path, damage in (
-                    (self.tls.cert_file, lambda file: file.write_bytes(
-                        Path(renewed.cert_file).read_bytes())),
-                    (self.tls.key_file, lambda file: file.write_bytes(b"")),
-                    (self.tls.ca_file, lambda file: file.write_bytes(file.read_bytes()[:200])),
-                    (self.tls.ca_file, Path.unlink)):
+            for path, content in ((self.tls.cert_file, Path(renewed.cert_file).read_bytes()),
+                                  (self.tls.key_file, b""),
+                                  (self.tls.ca_file, Path(good.ca_file).read_bytes()[:200]),
+                                  (self.tls.ca_file, None)):
                 self.install(good)
-                damage(Path(path))
+                if content is None:
+                    os.unlink(path)
+                else:
+                    Path(path).write_bytes(content)
                 with self.assertLogs("assent", "WARNING") as logs:
                     for _ in range(2):
                         client.close()  # It connects again.

@@ -63,7 +63,7 @@ class KeptCursors(ResumedTest, SessionsTest):
         engine = self.engine(driver)
         with blocking_client(self.cluster) as client:
             cls = assent.sqlalchemy.session_class(client)
-            yield (lambda tx, work: call(tx, functools.partial(outside_calls, serve, work)),
+            yield (lambda tx, work: call(tx, lambda headers: outside_calls(serve, work, headers)),
                    outside_calls)
 
     @contextmanager
@@ -83,6 +83,12 @@ class KeptCursors(ResumedTest, SessionsTest):
                 return sa.util.await_only(asyncio.wrap_future(future))
             return future.result(HANG_TIMEOUT)
 
+        def post(tx: Any, work: Any) -> int:
+            def serve_in_task(headers: Dict[str, str]) -> Any:
+                return in_task(serve(work, headers))
+
+            return call(tx, serve_in_task)
+
         extension, loop = require("sqlalchemy.ext.asyncio"), asyncio.new_event_loop()
         thread = threading.Thread(target=loop.run_forever)
         thread.start()
@@ -90,8 +96,7 @@ class KeptCursors(ResumedTest, SessionsTest):
         client = async_client(self.cluster)
         cls = assent.sqlalchemy.session_class(client)
         try:
-            yield (lambda tx, work: call(tx, lambda headers: in_task(serve(work, headers))),
-                   lambda *arguments: in_task(sa.util.greenlet_spawn(*arguments)))
+            yield post, lambda *arguments: in_task(sa.util.greenlet_spawn(*arguments))
             wait_for_checkins(engine.pool)
         finally:
             in_task(client.close())
