@@ -113,7 +113,8 @@ class Attending(unittest.TestCase):
             time.sleep(4 * attendance._FORK_PATIENCE)
             return call
 
-        server = mock.Mock(close=mock.AsyncMock(), stub=mock.Mock(Attend=start))
+        server = mock.Mock(close=mock.AsyncMock(), renew=mock.AsyncMock(),
+                           stub=mock.Mock(Attend=start))
         place = attendance._Place(lambda _: server, client=1)
         place.attend(self.coordinator.address)
         self.assertTrue(starting.wait(HANG_TIMEOUT))
