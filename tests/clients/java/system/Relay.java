@@ -43,7 +43,13 @@ final class Relay implements AutoCloseable {
     spawn(() -> {
       while (true) {
         Socket client = listener.accept();
-        Socket server = new Socket(to.getHost(), to.getPort());
+        Socket server;
+        try {
+          server = new Socket(to.getHost(), to.getPort());
+        } catch (IOException restarting) {
+          client.close();
+          continue;
+        }
         sockets.addAll(List.of(client, server));
         client.setTcpNoDelay(true);
         server.setTcpNoDelay(true);
@@ -90,6 +96,10 @@ final class Relay implements AutoCloseable {
   /** The most that one direct connection has carried. */
   int directRoundTrips() {
     return directRoundTrips.get();
+  }
+
+  void resetDirectRoundTrips() {
+    directRoundTrips.set(0);
   }
 
   /** How many it has accepted. */

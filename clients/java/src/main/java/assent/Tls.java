@@ -3,7 +3,7 @@ package assent;
 import java.nio.file.Path;
 
 /**
- * PEM files, which are read when a client is created.
+ * PEM files, which are read when a client is created, and again for each connection that it opens.
  *
  * @param caFile the CA certificates that verify the servers
  * @param certFile the client's certificate, or null

@@ -45,7 +45,7 @@ public final class Agents implements AutoCloseable {
 
   public Agents(ClientOptions options, Coordinators coordinators) {
     retryFor = options.timeouts().work();
-    dialer = new Dialer(options.agentTls());
+    dialer = coordinators.dialer().with(options.agentTls());
     hasEntries = options.hasAgents();
     List<String> entries = hasEntries ? List.of(options.agents().split(",", -1)) : List.of();
     Map<String, List<Server>> byResource = new HashMap<>();

@@ -46,10 +46,14 @@ public final class Coordinators implements AutoCloseable {
         Stream.of(addresses.split(",", -1)).map(one -> Address.parse(source, one)).toList();
     Checks.count(source, parsed.size(), 1, Routes.NODES_MAX);
     this.dialer = new Dialer(tls);
-    this.direct = new DirectDialer(tls);
+    this.direct = dialer.direct();
     this.routes = new Routes(parsed);
     this.attemptTimeout = attemptTimeout;
     parsed.forEach(this::node);
+  }
+
+  Dialer dialer() {
+    return dialer;
   }
 
   /** Starts to connect to every node, and does not wait. */

@@ -4,46 +4,43 @@ import static java.util.concurrent.TimeUnit.SECONDS;
 
 import assent.InvalidRequestException;
 import assent.Tls;
-import assent.internal.values.Checks;
 import io.grpc.ChannelCredentials;
 import io.grpc.Grpc;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
 import io.grpc.ManagedChannelBuilder;
-import io.grpc.TlsChannelCredentials;
-import java.io.IOException;
+import io.grpc.netty.NettySslContextChannelCredentials;
 
 /** Creates gRPC channels with one TLS configuration. */
 final class Dialer {
   private static final int REPLY_BYTES_MAX = 16 << 20;
 
   private final Tls tls;
+  private final TlsFiles files; // Null for plaintext.
   private final ChannelCredentials credentials;
 
   Dialer(Tls tls) {
+    this(tls, tls == null ? null : new TlsFiles(tls));
+  }
+
+  private Dialer(Tls tls, TlsFiles files) {
     this.tls = tls;
-    this.credentials = tls == null ? InsecureChannelCredentials.create() : credentials(tls);
+    this.files = files;
+    credentials = tls == null ? InsecureChannelCredentials.create()
+        : NettySslContextChannelCredentials.create(new GrpcTls(files));
     if (tls != null) {
-      dial(new Address("localhost", 1)).shutdownNow(); // Parses the files, and connects nowhere.
+      dial(new Address("localhost", 1)).shutdownNow(); // Checks the name, and connects nowhere.
     }
   }
 
-  private static ChannelCredentials credentials(Tls tls) {
-    if ((tls.certFile() == null) != (tls.keyFile() == null)) {
-      throw new InvalidRequestException("only one of certFile and keyFile is set: set both, or "
-          + "neither");
-    }
-    try {
-      TlsChannelCredentials.Builder builder =
-          TlsChannelCredentials.newBuilder().trustManager(Checks.pem("caFile", tls.caFile()));
-      if (tls.certFile() != null) {
-        builder.keyManager(Checks.pem("certFile", tls.certFile()),
-            Checks.pem("keyFile", tls.keyFile()));
-      }
-      return builder.build();
-    } catch (IOException e) {
-      throw new InvalidRequestException("a TLS file can't be read: " + e);
-    }
+  /** For other servers. If it has the same files, a problem with those is still logged once. */
+  Dialer with(Tls other) {
+    return files != null && other != null && files.areThoseOf(other) ? new Dialer(other, files)
+        : new Dialer(other);
+  }
+
+  DirectDialer direct() {
+    return new DirectDialer(tls == null ? null : new DirectTls(files, tls.serverName()));
   }
 
   ManagedChannel dial(Address address) {
@@ -55,10 +52,9 @@ final class Dialer {
               .keepAliveTime(10, SECONDS).keepAliveTimeout(10, SECONDS);
       String name = tls == null ? null : tls.serverName();
       return (name == null ? builder : builder.overrideAuthority(name)).build();
-    } catch (RuntimeException e) { // gRPC has no public exception type for unusable credentials.
+    } catch (RuntimeException e) { // gRPC has no public exception type for these.
       throw new InvalidRequestException((tls == null ? "invalid address " + address
-          : "invalid address or TLS files " + tls) + ": " + e.getMessage());
+          : "invalid address or server name " + tls) + ": " + e.getMessage());
     }
   }
-
 }

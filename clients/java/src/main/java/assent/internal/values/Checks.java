@@ -3,9 +3,7 @@ package assent.internal.values;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import assent.InvalidRequestException;
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -55,14 +53,14 @@ public final class Checks {
   }
 
   /** Returns the contents of the file. */
-  public static InputStream pem(String name, Path file) {
+  public static byte[] pem(String name, Path file) {
     try {
       byte[] content = Files.readAllBytes(present(name, file));
       if (!new String(content, UTF_8).contains("-----BEGIN ")) {
         throw new InvalidRequestException(
             name + " '" + file + "' is not a PEM file: it must contain -----BEGIN");
       }
-      return new ByteArrayInputStream(content);
+      return content;
     } catch (IOException e) {
       throw new InvalidRequestException(name + " '" + file + "' can't be read: " + e);
     }
