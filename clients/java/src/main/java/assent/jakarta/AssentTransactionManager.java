@@ -5,6 +5,7 @@ import assent.AssentException;
 import assent.InvalidRequestException;
 import assent.TransactionOptions;
 import assent.internal.branch.Modes;
+import assent.internal.integrations.JtaRequests;
 import assent.internal.integrations.SpringAttributes;
 import assent.internal.transaction.RootUnit;
 import assent.internal.transaction.Unit;
@@ -138,13 +139,13 @@ public final class AssentTransactionManager
 
   @Override
   public Transaction getTransaction() {
-    Unit current = Unit.current();
+    Unit current = current();
     return current == null ? null : new JtaTransaction(current);
   }
 
   @Override
   public int getStatus() {
-    Unit current = Unit.current();
+    Unit current = current();
     if (current == null) {
       return Status.STATUS_NO_TRANSACTION;
     }
@@ -193,8 +194,12 @@ public final class AssentTransactionManager
     required().register(synchronization, true);
   }
 
-  private static JtaTransaction required() {
-    Unit current = Unit.current();
+  private Unit current() {
+    return JtaRequests.check(Unit.current(), client.cluster().safeguards());
+  }
+
+  private JtaTransaction required() {
+    Unit current = current();
     if (current == null) {
       throw new IllegalStateException("this thread has no transaction: call begin() first");
     }
