@@ -70,7 +70,7 @@ class ReplacedFiles(unittest.TestCase):
         (self.current / "ca").unlink()
         self.assert_one_warning("ca")
         self.install(renewed)
-        # The servers keep running, and so would resume a TLS session of the old certificate.
+        # The servers keep running, and so may resume a TLS session of the old certificate.
         self.bed.apply(policy({"revoked": {"serials": [serial("shop")]}}))
         self.assertEqual(self.reconnect(), [])
 

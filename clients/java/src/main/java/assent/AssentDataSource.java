@@ -2,6 +2,7 @@ package assent;
 
 import assent.internal.api.ConnectionHandle;
 import assent.internal.branch.ConnectionSource;
+import assent.internal.drivers.Pools;
 import assent.internal.transaction.Cluster;
 import assent.internal.values.Checks;
 import java.io.PrintWriter;
@@ -39,7 +40,7 @@ public final class AssentDataSource implements DataSource {
     this.cluster = Checks.present("client", client).cluster();
     this.pool = Checks.present("pool", pool);
     this.source = new ConnectionSource(Checks.text("resource", resource, 1, 64), pool,
-        cluster.isInTestMode());
+        () -> Pools.isPlain(pool), cluster.isInTestMode());
     cluster.noteWrapped(pool);
     cluster.noteResource(resource);
   }

@@ -25,6 +25,7 @@ public final class ClientOptions {
   private String service;
   private Duration joinLockTimeout;
   private List<String> tenantSettings = List.of();
+  private Supplier<String> tenant;
 
   /** HOST:PORT, separated by commas. Default: $ASSENT_COORDINATORS, or 127.0.0.1:7400. */
   public ClientOptions coordinators(String addresses) {
@@ -205,6 +206,21 @@ public final class ClientOptions {
 
   public List<String> tenantSettings() {
     return tenantSettings;
+  }
+
+  /**
+   * Supplies the calling thread's tenant, or null if it has none. With safeguards, a called service
+   * aborts a transaction that asks for one session with two tenants. It needs this option if a data
+   * source is not a plain pool, because its getConnection may then select a tenant.
+   */
+  public ClientOptions tenant(Supplier<String> value) {
+    tenant = Checks.present("tenant", value);
+    return this;
+  }
+
+  /** Null if it is not set. */
+  public Supplier<String> tenant() {
+    return tenant;
   }
 
   /**

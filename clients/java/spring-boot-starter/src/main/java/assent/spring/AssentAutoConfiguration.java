@@ -5,6 +5,7 @@ import assent.ClientOptions;
 import assent.internal.values.Safeguards;
 import assent.jakarta.AssentFilter;
 import java.util.List;
+import java.util.function.Supplier;
 import javax.sql.DataSource;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
@@ -25,6 +26,7 @@ import org.springframework.context.annotation.Primary;
 import org.springframework.core.env.ConfigurableEnvironment;
 import org.springframework.core.task.TaskDecorator;
 import org.springframework.orm.jpa.LocalContainerEntityManagerFactoryBean;
+import org.springframework.util.function.SingletonSupplier;
 
 /**
  * Replaces Boot's transaction manager by Assent's, and connects it to HTTP and the actuator. The
@@ -99,6 +101,12 @@ public final class AssentAutoConfiguration {
         throw new UnsafeSetupException("The AssentClient bean belongs to a parent context, so its "
             + "transactions would not include this context's data sources.",
             "Define it in the same context as those.");
+      }
+      ObjectProvider<TenantResolver> tenants = beans.getBeanProvider(TenantResolver.class);
+      if (beans.getBeanNamesForType(TenantResolver.class).length > 0) {
+        // The bean may depend on others that need the transaction manager.
+        Supplier<TenantResolver> resolver = SingletonSupplier.of(tenants::getObject);
+        client.cluster().setTenant(() -> resolver.get().currentTenant());
       }
       Databases databases = new Databases(client, properties, beans, guards::hasGuarded);
       guards.guard().activate(client.cluster(), databases);

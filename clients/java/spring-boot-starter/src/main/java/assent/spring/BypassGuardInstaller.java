@@ -19,6 +19,9 @@ import org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy;
  * which passes its connections to the {@link BypassGuard}.
  */
 final class BypassGuardInstaller implements BeanPostProcessor, PriorityOrdered {
+  /** Tells this class's advice from the application's. */
+  interface Guarding extends MethodInterceptor {}
+
   private final BypassGuard guard = new BypassGuard();
   private final Set<String> guarded = ConcurrentHashMap.newKeySet();
   private final ObjectProvider<AssentProperties> properties;
@@ -64,7 +67,7 @@ final class BypassGuardInstaller implements BeanPostProcessor, PriorityOrdered {
     }
     ProxyFactory factory = new ProxyFactory(bean);
     factory.setProxyTargetClass(true);
-    factory.addAdvice((MethodInterceptor) call -> {
+    factory.addAdvice((Guarding) call -> {
       if (call.getMethod().getName().equals("getConnection") && call.getArguments().length == 0) {
         Connection parked = guard.parked(name);
         if (parked != null) {

@@ -31,7 +31,7 @@ final class Database extends DelegatingDataSource implements InfrastructureProxy
     this.guarded = guarded;
     this.cluster = cluster;
     this.source = new ConnectionSource(Checks.text("resource", resource, 1, 64), pool,
-        cluster.isInTestMode());
+        () -> DataSources.isPlain(pool), cluster.isInTestMode());
     cluster.noteResource(resource);
     this.lazy = DataSources.isLazy(pool);
     // In 0.4.0 a lazy proxy always led to its primary, and a router behind it was refused.

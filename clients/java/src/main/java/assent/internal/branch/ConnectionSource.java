@@ -41,6 +41,7 @@ public final class ConnectionSource {
 
   private final String resource;
   private final DataSource pool;
+  private final BooleanSupplier plain;
   private final Routing routing;
   private final boolean acceptsAnyDriver;
   private final Map<Connection, Session> sessions =
@@ -50,9 +51,12 @@ public final class ConnectionSource {
   private final AtomicInteger generation = new AtomicInteger();
   private volatile DriverConnection.Api api;
 
-  public ConnectionSource(String resource, DataSource pool, boolean acceptsAnyDriver) {
+  /** {@code plain}: see {@link #isPlain}. */
+  public ConnectionSource(String resource, DataSource pool, BooleanSupplier plain,
+      boolean acceptsAnyDriver) {
     this.resource = resource;
     this.pool = pool;
+    this.plain = plain;
     this.routing = new Routing(pool);
     this.acceptsAnyDriver = acceptsAnyDriver;
     this.exhaustion = Pools.exhaustion(pool);
@@ -60,6 +64,11 @@ public final class ConnectionSource {
 
   public String resource() {
     return resource;
+  }
+
+  /** Whether its connections are known to be alike as long as {@link #checkRoute} passes. */
+  public boolean isPlain() {
+    return plain.getAsBoolean();
   }
 
   /** The login is null for the pool's default. */
@@ -97,8 +106,8 @@ public final class ConnectionSource {
     try {
       if (!routing.stillLeadsTo(lease)) {
         throw new InvalidRequestException(resource + ": its data source now routes to another "
-            + "target than the transaction's connection: wrap each target in an AssentDataSource, "
-            + "and route among those");
+            + "target than the transaction's connection: use one transaction for each target, or "
+            + "without the starter, wrap each in an AssentDataSource and route among those");
       }
     } catch (SQLException e) {
       throw unavailable(e);

@@ -44,6 +44,7 @@ final class CallSessions implements Connections {
   private volatile boolean ended;
   private volatile boolean autoCommit;
   private volatile boolean effects;
+  private volatile boolean resumed;
   private volatile AbortedException transientFailure;
 
   CallSessions(Parking parking, UnitState state, OutgoingCalls outgoing) {
@@ -60,6 +61,11 @@ final class CallSessions implements Connections {
 
   boolean hasEffects() {
     return effects;
+  }
+
+  /** Whether it has borrowed a session in which an earlier call has worked. */
+  boolean hasResumed() {
+    return resumed;
   }
 
   /** Runs a step under the lock. Its failure aborts the transaction. */
@@ -116,6 +122,8 @@ final class CallSessions implements Connections {
     return step(() -> {
       takeTurn();
       OwnBranch branch = parking.own.connection(source, login);
+      parking.checkouts.admit(branch, parking.shared.tenant);
+      resumed = resumed || branch.isUsed() && !borrowed.containsKey(branch);
       borrowed.putIfAbsent(branch, Optional.ofNullable(branch.guard().failure(true)));
       return branch;
     });

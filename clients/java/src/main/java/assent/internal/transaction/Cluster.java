@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Supplier;
 import javax.sql.DataSource;
 
 /** Owns one client's connections and open units. It expires the units, and shuts all down. */
@@ -57,6 +58,16 @@ public final class Cluster implements AutoCloseable {
 
   public void setBoundary(Boundary value) {
     boundary = value;
+  }
+
+  /** Replaces {@link ClientOptions#tenant}. */
+  public void setTenant(Supplier<String> resolver) {
+    shared.tenant = resolver;
+  }
+
+  /** The calling thread's; null if it has none, or the application does not name its tenants. */
+  public String tenant() {
+    return shared.tenant == null ? null : shared.tenant.get();
   }
 
   public void addScopeListener(Unit.Listener listener) {

@@ -21,6 +21,7 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 class Parking extends JoinUnit {
   final ParkingState calls = new ParkingState();
+  final Checkouts checkouts = new Checkouts();
   /** Completes when the sessions are prepared or rolled back. */
   final CompletableFuture<Void> ended = new CompletableFuture<>();
   private final Map<OwnBranch, ParkedSession> sessions = new ConcurrentHashMap<>();

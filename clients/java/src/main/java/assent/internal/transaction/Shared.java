@@ -15,6 +15,7 @@ import java.util.Set;
 import java.util.WeakHashMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import javax.sql.DataSource;
 
 /** The connections, limits and caches that all transactions of one client use. */
@@ -30,6 +31,8 @@ final class Shared {
   final String service;
   final Duration joinLockTimeout;
   final List<String> tenantSettings;
+  /** Null if the application does not name its tenants. */
+  volatile Supplier<String> tenant;
   /** The resources of the client's data sources. */
   final Set<String> resources = ConcurrentHashMap.newKeySet();
   final PromotionGate promotions;
@@ -54,6 +57,7 @@ final class Shared {
     service = options.service();
     joinLockTimeout = options.joinLockTimeout();
     tenantSettings = options.tenantSettings();
+    tenant = options.tenant();
     promotions = new PromotionGate(options.promotionTimeout());
     coordinators = new Coordinators(options.coordinators(), options.tls(), timeouts.attempt());
     try {
