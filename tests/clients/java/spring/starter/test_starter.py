@@ -16,7 +16,7 @@ GUIDE = (ROOT / "docs/guides/spring.md").read_text("utf-8")
 # The libraries that the starter uses only if the application has them.
 OPTIONAL = re.compile("hibernate|jpa|-orm-|persistence-api|transaction-api|jms|web|tomcat|servlet"
                       "|health|restclient|http|spring-data|boot-data|actuator|spring-test"
-                      "|security")
+                      "|security|context-support")
 IMPORTS = imports("assent", "assent.spring", "com.zaxxer.hikari", "javax.sql", *(
     f"org.springframework.{name}" for name in """beans.factory.annotation boot boot.autoconfigure
         boot.context.properties context.annotation jdbc.core.simple jdbc.datasource orm.jpa

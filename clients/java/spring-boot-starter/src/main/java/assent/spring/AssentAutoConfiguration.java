@@ -68,6 +68,13 @@ public final class AssentAutoConfiguration {
     return new SetupChecks(beans, properties);
   }
 
+  @Bean
+  static JoinedCacheInstaller assentJoinedCacheInstaller(ConfigurableListableBeanFactory beans,
+      ConfigurableEnvironment environment) {
+    return new JoinedCacheInstaller(beans,
+        new Safeguards(AssentProperties.safeguards(environment)));
+  }
+
   /** Applies spring.transaction.* and the application's customizers. */
   static AssentPlatformTransactionManager customize(AssentPlatformTransactionManager manager,
       ListableBeanFactory beans) {

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.IntConsumer;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.core.task.TaskDecorator;
 import org.springframework.transaction.support.TransactionSynchronization;
@@ -59,19 +60,10 @@ final class DeferredHooks implements AutoCloseable {
       Map<Object, Object> bound = new HashMap<>(TransactionSynchronizationManager.getResourceMap());
       bound.keySet().removeAll(boundBefore);
       bound.keySet().forEach(TransactionSynchronizationManager::unbindResource);
-      AtomicInteger outcome = new AtomicInteger();
-      Runnable hooks = withContext(() -> InheritedTransaction.runIn(null, () -> {
-        run(bound, outcome.get()); // A decorator may have passed the transaction on.
-        return null;
-      }));
       if (join instanceof ResumedJoin call) {
         call.noteHook();
       }
-      joins.afterOutcome(join, status -> {
-        boolean undone = join instanceof ResumedJoin call && call.isUndone();
-        outcome.set(undone ? TransactionSynchronization.STATUS_ROLLED_BACK : status);
-        hooks.run();
-      });
+      afterOutcome(join, status -> run(bound, status));
     }
 
     private void run(Map<Object, Object> bound, int status) {
@@ -85,6 +77,20 @@ final class DeferredHooks implements AutoCloseable {
         bound.keySet().forEach(TransactionSynchronizationManager::unbindResourceIfPossible);
       }
     }
+  }
+
+  /** The hook gets the thread's context, and a status of TransactionSynchronization. */
+  void afterOutcome(JoinUnit join, IntConsumer hook) {
+    AtomicInteger outcome = new AtomicInteger();
+    Runnable task = withContext(() -> InheritedTransaction.runIn(null, () -> {
+      hook.accept(outcome.get()); // A decorator may have passed the transaction on.
+      return null;
+    }));
+    joins.afterOutcome(join, status -> {
+      boolean undone = join instanceof ResumedJoin call && call.isUndone();
+      outcome.set(undone ? TransactionSynchronization.STATUS_ROLLED_BACK : status);
+      task.run();
+    });
   }
 
   /** Gives a task the request's context, and the state that the application passes to its tasks. */

@@ -12,6 +12,8 @@ final class Libraries {
       isPresent("org.springframework.cloud.client.circuitbreaker.CircuitBreakerFactory");
   static final boolean HAS_LOAD_BALANCING =
       isPresent("org.springframework.cloud.client.loadbalancer.LoadBalanced");
+  static final boolean HAS_CACHE_DECORATORS =
+      isPresent("org.springframework.cache.transaction.TransactionAwareCacheDecorator");
   static final boolean HAS_TEST =
       isPresent("org.springframework.test.context.transaction.TestTransaction");
 

@@ -65,6 +65,16 @@ final class SpringTransaction {
     this.definition = definition;
   }
 
+  /** The work of the thread's transactional method in this unit. Null if there is none. */
+  static Demarcated runningIn(Unit unit) {
+    for (Object bound : TransactionSynchronizationManager.getResourceMap().values()) {
+      if (bound instanceof SpringTransaction one && one.unit == unit && !one.hasEnded()) {
+        return one.work;
+      }
+    }
+    return null;
+  }
+
   Unit unit() {
     return unit;
   }

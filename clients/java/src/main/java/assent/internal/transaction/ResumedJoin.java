@@ -56,6 +56,12 @@ public class ResumedJoin extends JoinUnit {
     }
   }
 
+  /** Whether it has read only committed data so far, and from no snapshot of an earlier call. */
+  public boolean hasReadAsOrdinaryRequest() {
+    return !sessions.hasEffects() && !sessions.hasResumed() && !state.exported
+        && parking.agentWork.isEmpty();
+  }
+
   /** Whether its work is gone, even if the transaction commits. */
   public boolean isUndone() {
     return undone;
