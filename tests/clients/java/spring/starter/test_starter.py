@@ -67,7 +67,7 @@ class Starter(unittest.TestCase):
         source = directory / "Bank.java"
         source.write_text("package bank;\n" + IMPORTS + "".join(
             example(f"class {name}", GUIDE)
-            for name in ("Bank", "Factories", "Checkout", "Replicas", "Orders"))
+            for name in ("Bank", "Factories", "Checkout", "Replicas", "Orders", "Tenants"))
             + MAIN, "utf-8")
         for name, text in (("application", "bank.pg.jdbc-url="), ("replicas", "replica.jdbc-url=")):
             (directory / f"{name}.properties").write_text(example(text, GUIDE), "utf-8")
