@@ -28,7 +28,8 @@ class RenewableTestbed(Testbed):
 
 class ReplacedFiles(unittest.TestCase):
     def setUp(self) -> None:
-        self.bed = self.enterContext(RenewableTestbed(policy()))
+        self.bed = RenewableTestbed(policy())
+        self.enterContext(self.bed)
         self.current = self.bed.directory / "current"
         self.install(certificate("shop"))
         self.client = LineProcess(
