@@ -32,7 +32,7 @@ export type { Isolation } from './values/options.js';
 export type { BranchOptions } from './branch/agent-branch.js';
 export type { BeginOptions } from './transaction/begin-options.js';
 export type { Snapshot, SnapshotOptions } from './api/snapshot.js';
-export type { TlsOptions } from './transport/tls.js';
+export type { TlsFileOptions, TlsOptions } from './transport/tls.js';
 export type { Connectable, Connections, Lent, OwnConnection } from './branch/connections.js';
 export type { DateForm } from './values/dates.js';
 export type { CommitOptions } from './transaction/ending.js';

@@ -1,5 +1,6 @@
+import { type Links } from '../branch/links.js';
 import { type AgentAddresses } from '../transport/addresses.js';
-import { type TlsOptions } from '../transport/tls.js';
+import { type TlsFileOptions, type TlsOptions } from '../transport/tls.js';
 import type { DateForm } from '../values/dates.js';
 export interface ClientOptions {
     /** All nodes, `host:port`; the client finds the leader. Default: ASSENT_COORDINATORS, or 127.0.0.1:7400. */
@@ -8,7 +9,7 @@ export interface ClientOptions {
      * whichever can serve the resource. Default: ASSENT_AGENTS. For a resource without any, it asks the coordinators. */
     agents?: AgentAddresses;
     /** Default: the variables ASSENT_TLS_*, if the coordinators come from the environment; otherwise plaintext. */
-    tls?: TlsOptions;
+    tls?: TlsOptions | TlsFileOptions;
     /** How dates and times are returned. Default: `local`, as Date objects. */
     dates?: DateForm;
     /** How long Begin is retried while no coordinator responds. Default: 10 s. */
@@ -41,6 +42,10 @@ export interface ClientOptions {
     /** With safeguards: how long a call to this service waits for a lock, or in a queue that does not move. 0: the
      * database's limit. Default: ASSENT_JOIN_LOCK_TIMEOUT_MS, or 5 s. */
     joinLockTimeoutMs?: number;
+    /** With safeguards: returns the tenant that a checkout from the resource's pool would select in the running code. A
+     * transaction's calls share one checkout, so it aborts if they have different tenants. Without this option, a pool
+     * with checkout hooks serves only one call of a transaction. */
+    tenant?: Links['tenant'];
     /** For unit tests without a cluster: the databases commit one after another, which is not atomic. */
     testMode?: boolean;
 }

@@ -29,12 +29,12 @@ const CLIENT_OPTIONS = {
     coordinators: 'any', agents: 'any', tls: 'any', dates: 'any', beginForMs: 'any', commitForMs: 'any',
     executeForMs: 'any', onePhase: 'boolean', localFirst: 'boolean', promoteForMs: 'any', testMode: 'boolean',
     heldSessionsMax: 'number', holdForMs: 'any', safeguards: 'boolean', propagateTo: 'any', service: 'string',
-    joinLockTimeoutMs: 'number',
+    joinLockTimeoutMs: 'number', tenant: 'function',
 };
 /** @internal */
 function connect(options, enlisting) {
     (0, options_js_1.checkOptions)('Client', options, CLIENT_OPTIONS);
-    const { coordinators: nodes, agents, tls, dates = 'local', testMode = false } = options;
+    const { coordinators: nodes, agents, dates = 'local', testMode = false } = options;
     if (!['local', 'utc', 'text'].includes(dates)) {
         throw (0, errors_js_1.invalid)(`dates is ${JSON.stringify(dates)}: pass 'local', 'utc' or 'text'`);
     }
@@ -51,9 +51,9 @@ function connect(options, enlisting) {
     const safeguards = new safeguards_js_1.Safeguards(options.safeguards ?? false);
     const propagateTo = new hosts_js_1.HostList(options.propagateTo);
     const settings = { service: (0, service_settings_js_1.serviceName)(options.service), joinLockTimeoutMs: (0, service_settings_js_1.joinLockTimeoutMs)(options.joinLockTimeoutMs) };
-    (0, tls_js_1.checkTls)(tls);
+    const tls = (0, tls_js_1.tlsFromOption)(options.tls);
     // With other coordinators, the variables may be those of assentctl for another cluster.
-    const inherited = nodes || tls !== undefined ? undefined : (0, tls_js_1.tlsFromEnvironment)();
+    const inherited = nodes || options.tls !== undefined ? undefined : (0, tls_js_1.tlsFromEnvironment)();
     const agentTls = inherited ? { ...inherited, servername: undefined } : tls;
     const coordinators = new coordinators_js_1.Coordinators((0, addresses_js_1.coordinatorAddresses)(nodes), inherited ?? tls, TRY_TIMEOUT_MS);
     const reports = new reports_js_1.Reports(coordinators);
@@ -79,6 +79,7 @@ function connect(options, enlisting) {
         safeguards,
         propagateTo,
         ...settings,
+        tenant: options.tenant,
         worker: new worker_js_1.Worker(),
         testMode,
         needsCluster: (what) => {

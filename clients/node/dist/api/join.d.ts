@@ -23,6 +23,8 @@ export interface JoinStyle<T> {
     readonly resources?: readonly string[];
     /** The application's function, if `work` only wraps it. */
     readonly handler?: unknown;
+    /** The header Host of the middleware's request. */
+    readonly host?: string | undefined;
     /** Has another worker of this server handle the request. */
     readonly passOn?: (holder: string, forMs: number) => Promise<T>;
 }

@@ -4,7 +4,6 @@ exports.join = join;
 // Runs a function as a join: work in a caller's transaction that counts whole or not at all.
 const node_crypto_1 = require("node:crypto");
 const node_path_1 = require("node:path");
-const node_v8_1 = require("node:v8");
 const connections_js_1 = require("../branch/connections.js");
 const local_sql_js_1 = require("../branch/local-sql.js");
 const own_branches_js_1 = require("../branch/own-branches.js");
@@ -21,6 +20,7 @@ const receipts_js_1 = require("../values/receipts.js");
 const stored_result_js_1 = require("../values/stored-result.js");
 const time_js_1 = require("../values/time.js");
 const warnings_js_1 = require("../values/warnings.js");
+const join_origin_js_1 = require("./join-origin.js");
 const test_join_js_1 = require("./test-join.js");
 const OPTIONS = {
     connections: 'object', signal: 'object', key: 'string', fingerprint: 'string', label: 'string', call: 'any',
@@ -28,9 +28,9 @@ const OPTIONS = {
 };
 const RESOURCES_MAX = 64;
 const RESULT_BYTES_MAX = 1 << 20;
-function store(value) {
+function store(value, origin) {
     try {
-        const result = (0, stored_result_js_1.serializeResult)(value);
+        const result = (0, stored_result_js_1.serializeResult)(value, origin);
         return result.length <= RESULT_BYTES_MAX ? { result } : { resultDropped: true };
     }
     catch {
@@ -39,15 +39,14 @@ function store(value) {
 }
 function restore({ result }, gtrid, key = '') {
     try {
-        return (0, node_v8_1.deserialize)(result); // A dropped result is empty, which fails here.
+        return (0, stored_result_js_1.deserializeResult)(result); // A dropped result is empty, which fails here.
     }
     catch {
         throw new errors_js_1.AssentError('ALREADY_JOINED', `the join with key ${JSON.stringify(key)} has already finished ` +
             'successfully, but its result was not stored: return plain data, at most 1 MiB per transaction', { gtrid });
     }
 }
-/** Other services may get the same key. Without safeguards, only `resources` and the service's name tell them apart,
- * because a default would differ from the empty fingerprint of a replica of 0.4.0. */
+/** Without safeguards there is none, because it would differ from the empty fingerprint of a replica of 0.4.0. */
 function defaultFingerprint({ safeguards }, label, handler) {
     if (!safeguards.on)
         return undefined;
@@ -88,10 +87,10 @@ class Join {
                     'sessions between calls: upgrade it, or turn the safeguards off', { gtrid: state.gtrid }));
             }
             if (started?.alreadyFinished) {
-                this.#warnOfSharedKey();
-                const result = restore(started, state.gtrid, this.options.key);
+                const { value, note } = restore(started, state.gtrid, this.options.key);
+                this.#checkIsRetry(note);
                 this.#calls.receipt = { join: started.firstJoinId, undone: false, effects: started.effects };
-                return result;
+                return value;
             }
             // The header may be old by the time a retry arrives.
             if (started?.remainingMs)
@@ -118,9 +117,15 @@ class Join {
         return this.#calls.start({ key, fingerprint, label, service: links.service, resources, callId: call, parking })
             .catch(time_js_1.rethrowInterrupted);
     }
-    #warnOfSharedKey() {
-        const { links, options, style } = this;
-        if (links.safeguards.on || links.service || !style.parks || resourcesOf(links, options, style).length > 0)
+    #origin(host) { return (0, join_origin_js_1.originOf)(this.links, this.style.handler ?? this.work, host); }
+    #checkIsRetry(first) {
+        const { links, options: { key }, style } = this;
+        const origins = (0, join_origin_js_1.compareOrigins)(first, this.#origin(style.host));
+        if (origins === 'different') {
+            throw new errors_js_1.AssentError('KEY_MISMATCH', `key ${JSON.stringify(key)} was used in this transaction by another ` +
+                'service: give each request its own, or give each service a name with ASSENT_SERVICE', { gtrid: this.#state.gtrid });
+        }
+        if (origins === 'same' || links.service)
             return;
         links.safeguards.warnOnce('a request was taken for a retry because of its idempotency key, which another service ' +
             'may have used: give this one a name, with the option service or ASSENT_SERVICE');
@@ -139,7 +144,9 @@ class Join {
                 links.safeguards.warnOfJoin('a join has locked rows on MariaDB or MySQL without changing them, and can lose ' +
                     "those locks before its caller's commit");
             }
-            await tx.leave(key ? store(result) : {});
+            // A retry of 0.4.0 may use the address of another replica, but its middleware allowed no scope.
+            const host = tx.enlistments.members.size > 0 ? this.style.host : undefined;
+            await tx.leave(key ? store(result, this.#origin(host)) : {});
             return result;
         }
         catch (error) {

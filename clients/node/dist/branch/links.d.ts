@@ -54,6 +54,7 @@ export interface Links extends Enlisting {
     readonly service: string;
     readonly worker: Worker;
     readonly joinLockTimeoutMs: number;
+    readonly tenant: ((resource: string) => string | number | bigint | null | undefined) | undefined;
     readonly testMode: boolean;
     /** Throws in the test mode. */
     needsCluster(what: string): void;

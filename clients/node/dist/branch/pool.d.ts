@@ -23,6 +23,8 @@ export interface Pool {
     readonly lease: () => Promise<Lease>;
     /** Whether a checkout is waiting for a connection that is in use. */
     readonly isExhausted: () => boolean;
+    /** Describes the application's code that runs in `lease`, if any. */
+    readonly checkoutHook: () => string | undefined;
     /** The default level that the framework is configured with. */
     readonly isolation?: string | undefined;
 }

@@ -125,6 +125,9 @@ class Enlistments {
     /** For a nested scope: the connection that an earlier scope has added, or else a new one from `pool`. */
     async shareMember(resource, pool) {
         const known = this.members.get(resource);
+        // Without the header, each scope or query of a handler would have its own checkout.
+        if (known && this.servesRequest)
+            this.call?.checkTenant(resource, pool);
         if (known)
             return known;
         const added = this.call?.session(resource, pool).then((session) => this.addMember(session, call_session_js_1.UNSCOPED)) ??

@@ -36,6 +36,9 @@ export declare class Member implements Opening {
     lend(pool: Pool): Promise<object> | undefined;
     protected waitFor<T>(pool: Pool, connection: Promise<T>): Promise<T>;
     protected checkOut(pool: Pool): Promise<object>;
+    /** Runs a statement with which the framework sets up its connection, or calls `inside` if that is in a transaction.
+     * It may select a tenant, so a call to a parking first takes its turn. */
+    protected setUp(operation: Operation, branch: Branch, inside: () => void): void;
     protected noteModes(sql: string, postgres: boolean): Modes;
     protected commit(operation: Operation): void;
 }

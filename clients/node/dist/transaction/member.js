@@ -126,12 +126,33 @@ class Member {
             }
             (0, exports.succeed)(operation);
         }
-        else if (this.#resumed?.parked) {
-            this.#resumed.guard.main.submit(operation);
+        else if (this.#resumed) {
+            const { guard } = this.#resumed;
+            this.setUp(operation, this.#resumed, () => { guard.main.submit(operation); });
         }
         else {
             send(operation);
         }
+    }
+    /** Runs a statement with which the framework sets up its connection, or calls `inside` if that is in a transaction.
+     * It may select a tenant, so a call to a parking first takes its turn. */
+    setUp(operation, branch, inside) {
+        const { call } = this.enlistments;
+        const run = () => {
+            if (branch.parked)
+                inside();
+            else
+                send(operation);
+        };
+        if (!call || branch.parked) {
+            run();
+            return;
+        }
+        call.takeTurn().then(run, (error) => {
+            if (!call.state.ended)
+                call.state.doom('BRANCH_VOTED_NO', error);
+            (0, exports.fail)(operation, error);
+        });
     }
     #inside(operation, savepoints, keptForHooks) {
         const { branch } = savepoints;

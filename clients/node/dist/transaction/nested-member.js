@@ -90,8 +90,8 @@ class NestedMember extends member_js_1.Member {
                 state.doom('CLIENT_ROLLBACK', error);
             (0, member_js_1.fail)(operation, error);
         }
-        else if (opening && !this.branch && !guard.used && !branch.parked && !state.ended) {
-            (0, member_js_1.send)(operation); // The framework sets up the connection, which is not in a transaction yet.
+        else if (opening && !this.branch && !guard.used && !state.ended) {
+            this.setUp(operation, branch, () => { savepoints.submit({ ...operation, kind }, this.level); });
         }
         else {
             savepoints.submit({ ...operation, kind }, this.level);

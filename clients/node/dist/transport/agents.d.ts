@@ -4,7 +4,7 @@ import { Refusal } from './agent-choice.js';
 import { type AgentDirectory } from './agent-directory.js';
 import { Channel } from './channel.js';
 import { type Failure } from './failure.js';
-import type { TlsOptions } from './tls.js';
+import type { Tls } from './tls.js';
 import { type Caller, type WorkFailure } from './work-failure.js';
 export declare const DEADLINE_SLACK_MS = 2000;
 interface Refused {
@@ -33,10 +33,10 @@ export declare class Agent {
 export declare const sizeProblem: (bytes: Uint8Array) => string | undefined;
 export declare class Agents {
     #private;
-    readonly tls: TlsOptions | undefined;
+    readonly tls: Tls | undefined;
     readonly retryForMs: number;
     readonly directory: AgentDirectory;
-    constructor(addresses: AgentAddresses | undefined, tls: TlsOptions | undefined, retryForMs: number, directory: AgentDirectory);
+    constructor(addresses: AgentAddresses | undefined, tls: Tls | undefined, retryForMs: number, directory: AgentDirectory);
     /** Sends a branch's first request to each candidate in turn, until one does not refuse. */
     first<Request, Reply>(method: Method<Request, Reply>, request: Draft<Request>, resource: string, caller: Caller): Promise<Worked<Reply> & {
         readonly agent?: Agent;

@@ -1,6 +1,6 @@
 import type { Signal } from '../values/signal.js';
 import type { Draft, Method } from '../wire/codec.js';
-import { type TlsOptions } from './tls.js';
+import type { Tls } from './tls.js';
 export interface CallOptions {
     readonly timeoutMs: number;
     readonly signal?: Signal | undefined;
@@ -13,7 +13,7 @@ export declare class Channel {
     #private;
     readonly endpoint: string;
     /** `onLost` is called when a direct connection to the server ends. */
-    constructor(endpoint: string, tls: TlsOptions | undefined, onLost?: () => void);
+    constructor(endpoint: string, tls: Tls | undefined, onLost?: () => void);
     get isDirect(): boolean;
     /** Whether a call would wait for a connection. */
     get isConnecting(): boolean;

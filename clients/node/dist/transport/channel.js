@@ -10,7 +10,7 @@ const errors_js_1 = require("../values/errors.js");
 const patch_js_1 = require("../values/patch.js");
 const time_js_1 = require("../values/time.js");
 const route_js_1 = require("./direct/route.js");
-const tls_js_1 = require("./tls.js");
+const grpc_credentials_js_1 = require("./grpc-credentials.js");
 const MESSAGE_BYTES_MAX = 16 << 20; // Results are at most 4 MiB, plus their wrapping.
 const OPTIONS = {
     'grpc.max_receive_message_length': MESSAGE_BYTES_MAX,
@@ -47,7 +47,7 @@ class Channel {
     /** `onLost` is called when a direct connection to the server ends. */
     constructor(endpoint, tls, onLost = patch_js_1.ignore) {
         this.endpoint = endpoint;
-        const [secure, options] = (0, tls_js_1.channelSecurity)(endpoint, tls);
+        const [secure, options] = (0, grpc_credentials_js_1.channelSecurity)(endpoint, tls);
         this.#client = new grpc_js_1.Client(endpoint, secure, { ...OPTIONS, ...options, ...(isLoopback(endpoint) && { 'grpc.enable_http_proxy': 0 }) });
         if (usesProxy(endpoint))
             return;

@@ -3,7 +3,7 @@ import type { Signal } from '../values/signal.js';
 import { Deadline } from '../values/time.js';
 import type { Draft, Method } from '../wire/codec.js';
 import { type Failure } from './failure.js';
-import type { TlsOptions } from './tls.js';
+import type { Tls } from './tls.js';
 /** Keeps the named locks, opens snapshots, and is the only group of most clusters. */
 export declare const FIRST_GROUP = "0000";
 /** For Begin, which the leader of any group can serve. */
@@ -34,7 +34,7 @@ export type Answer<Reply> = {
 };
 export declare class Coordinators {
     #private;
-    readonly tls: TlsOptions | undefined;
+    readonly tls: Tls | undefined;
     readonly tryTimeoutMs: number;
     severalGroups: boolean;
     /** The gtrid of the latest Begin, which names the cluster and its incarnation. */
@@ -43,7 +43,7 @@ export declare class Coordinators {
     disruptions: number;
     /** A promotion has found no leader, and no call has succeeded since. */
     leaderless: boolean;
-    constructor(endpoints: readonly string[], tls: TlsOptions | undefined, tryTimeoutMs: number);
+    constructor(endpoints: readonly string[], tls: Tls | undefined, tryTimeoutMs: number);
     /** Calls until the answer is settled, a failure may not be repeated, or patience ends; then answers
      * the last failure. At least one try is made. Rejects with Interrupted alone. */
     call<Request, Reply>(method: Method<Request, Reply>, request: Draft<Request>, patience: Patience<Reply>): Promise<Answer<Reply>>;

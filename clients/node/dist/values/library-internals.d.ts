@@ -1,5 +1,6 @@
 import type { EventEmitter } from 'node:events';
-import type { ConnectionOptions } from 'node:tls';
+import type { Socket } from 'node:net';
+import { ChannelCredentials, type experimental } from '@grpc/grpc-js';
 import { type Callback, type Method } from './patch.js';
 declare const LIBRARIES: {
     mysql2: {
@@ -21,7 +22,14 @@ declare const LIBRARIES: {
 };
 type Library = keyof typeof LIBRARIES;
 export declare function checkSupported(library: Library, instance: object): void;
-export declare function editTlsOptions(credentials: object, edit: (options: ConnectionOptions) => void): void;
+/** Calls `handshake` for each new connection. */
+export declare class HandshakeCredentials extends ChannelCredentials {
+    readonly handshake: (plain: Socket) => Promise<Socket>;
+    constructor(handshake: (plain: Socket) => Promise<Socket>);
+    _isSecure(): boolean;
+    _equals(other: ChannelCredentials): boolean;
+    _createSecureConnector(): experimental.SecureConnector;
+}
 export interface PgQuery {
     readonly cursor?: {
         readonly text?: unknown;

@@ -1,13 +1,13 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
-exports.currentRequestOf = exports.SEQUELIZE_CHECKOUT = exports.KNEX_DISPOSED = exports.isPackageMysql = exports.takesCallbacks = exports.hasLeftPool = exports.makesPromiseWrapper = exports.statementOn = exports.Mysql2Command = exports.cursorTextOf = exports.PgInternals = void 0;
+exports.currentRequestOf = exports.SEQUELIZE_CHECKOUT = exports.KNEX_DISPOSED = exports.isPackageMysql = exports.takesCallbacks = exports.hasLeftPool = exports.makesPromiseWrapper = exports.statementOn = exports.Mysql2Command = exports.cursorTextOf = exports.PgInternals = exports.HandshakeCredentials = void 0;
 exports.checkSupported = checkSupported;
-exports.editTlsOptions = editTlsOptions;
 exports.wrapReplies = wrapReplies;
 exports.wrapCursor = wrapCursor;
 exports.mysql2Checkouts = mysql2Checkouts;
 exports.isPrismaQuery = isPrismaQuery;
 exports.commitHooksOf = commitHooksOf;
+const grpc_js_1 = require("@grpc/grpc-js");
 const errors_js_1 = require("./errors.js");
 const patch_js_1 = require("./patch.js");
 // Without one of these methods, statements or commit hooks would bypass the transaction.
@@ -37,15 +37,26 @@ function checkSupported(library, instance) {
     if (missing)
         throw unsupported(library, missing);
 }
-// grpc-js. If its internals differ, `edit` is not called.
-function editTlsOptions(credentials, edit) {
-    (0, patch_js_1.patch)(credentials, '_createSecureConnector', (original, args) => {
-        const connector = original(...args);
-        if (connector.connectionOptions)
-            edit(connector.connectionOptions);
-        return connector;
-    });
+// grpc-js. It exports this abstract class, and marks the connector's interface as experimental.
+/** Calls `handshake` for each new connection. */
+class HandshakeCredentials extends grpc_js_1.ChannelCredentials {
+    handshake;
+    constructor(handshake) {
+        super();
+        this.handshake = handshake;
+    }
+    _isSecure() { return true; }
+    _equals(other) { return other === this; }
+    _createSecureConnector() {
+        return {
+            connect: async (plain) => ({ socket: await this.handshake(plain), secure: true }),
+            waitForReady: () => Promise.resolve(),
+            getCallCredentials: () => grpc_js_1.CallCredentials.createEmpty(),
+            destroy: patch_js_1.ignore,
+        };
+    }
 }
+exports.HandshakeCredentials = HandshakeCredentials;
 class PgInternals {
     #client;
     constructor(client) { this.#client = client; }

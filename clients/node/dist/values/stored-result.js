@@ -1,6 +1,7 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
-exports.serializeResult = void 0;
+exports.serializeResult = serializeResult;
+exports.deserializeResult = deserializeResult;
 // The result of a join, in the form in which a repeated call receives it.
 const node_util_1 = require("node:util");
 const node_v8_1 = require("node:v8");
@@ -48,6 +49,24 @@ function cloneable(value, copies) {
     return copy;
 }
 /** A structured clone. An object that does not survive one, such as a Decimal of Prisma, is replaced by the result of
- * its `toJSON`. Throws if the value cannot be stored. */
-const serializeResult = (value) => (0, node_v8_1.serialize)(cloneable(value, new Map()));
-exports.serializeResult = serializeResult;
+ * its `toJSON`. Throws if the value cannot be stored. `note` follows it, where `v8.deserialize` ignores it. */
+function serializeResult(value, note) {
+    const writer = new node_v8_1.DefaultSerializer();
+    writer.writeHeader();
+    writer.writeValue(cloneable(value, new Map()));
+    if (note !== undefined)
+        writer.writeValue(note);
+    return writer.releaseBuffer();
+}
+/** Throws unless the bytes are a stored result. */
+function deserializeResult(bytes) {
+    const reader = new node_v8_1.DefaultDeserializer(bytes);
+    reader.readHeader();
+    const value = reader.readValue();
+    try {
+        return { value, note: reader.readValue() };
+    }
+    catch {
+        return { value };
+    }
+}

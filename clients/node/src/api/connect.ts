@@ -10,7 +10,7 @@ import {BegunAhead} from '../transport/begun-ahead.js';
 import {Coordinators} from '../transport/coordinators.js';
 import {NewerCalls} from '../transport/newer-calls.js';
 import {REPORT_FOR_MS, Reports} from '../transport/reports.js';
-import {checkTls, tlsFromEnvironment, type TlsOptions} from '../transport/tls.js';
+import {tlsFromEnvironment, tlsFromOption, type TlsFileOptions, type TlsOptions} from '../transport/tls.js';
 import {Activity} from '../values/activity.js';
 import type {DateForm} from '../values/dates.js';
 import {AssentError, invalid} from '../values/errors.js';
@@ -29,7 +29,7 @@ export interface ClientOptions {
    * whichever can serve the resource. Default: ASSENT_AGENTS. For a resource without any, it asks the coordinators. */
   agents?: AgentAddresses;
   /** Default: the variables ASSENT_TLS_*, if the coordinators come from the environment; otherwise plaintext. */
-  tls?: TlsOptions;
+  tls?: TlsOptions | TlsFileOptions;
   /** How dates and times are returned. Default: `local`, as Date objects. */
   dates?: DateForm;
   /** How long Begin is retried while no coordinator responds. Default: 10 s. */
@@ -62,6 +62,10 @@ export interface ClientOptions {
   /** With safeguards: how long a call to this service waits for a lock, or in a queue that does not move. 0: the
    * database's limit. Default: ASSENT_JOIN_LOCK_TIMEOUT_MS, or 5 s. */
   joinLockTimeoutMs?: number;
+  /** With safeguards: returns the tenant that a checkout from the resource's pool would select in the running code. A
+   * transaction's calls share one checkout, so it aborts if they have different tenants. Without this option, a pool
+   * with checkout hooks serves only one call of a transaction. */
+  tenant?: Links['tenant'];
   /** For unit tests without a cluster: the databases commit one after another, which is not atomic. */
   testMode?: boolean;
 }
@@ -73,13 +77,13 @@ const CLIENT_OPTIONS: OptionTypes<ClientOptions> = {
   coordinators: 'any', agents: 'any', tls: 'any', dates: 'any', beginForMs: 'any', commitForMs: 'any',
   executeForMs: 'any', onePhase: 'boolean', localFirst: 'boolean', promoteForMs: 'any', testMode: 'boolean',
   heldSessionsMax: 'number', holdForMs: 'any', safeguards: 'boolean', propagateTo: 'any', service: 'string',
-  joinLockTimeoutMs: 'number',
+  joinLockTimeoutMs: 'number', tenant: 'function',
 };
 
 /** @internal */
 export function connect(options: ClientOptions, enlisting: Enlisting): Links {
   checkOptions('Client', options, CLIENT_OPTIONS);
-  const {coordinators: nodes, agents, tls, dates = 'local', testMode = false} = options;
+  const {coordinators: nodes, agents, dates = 'local', testMode = false} = options;
   if (!['local', 'utc', 'text'].includes(dates)) {
     throw invalid(`dates is ${JSON.stringify(dates)}: pass 'local', 'utc' or 'text'`);
   }
@@ -96,9 +100,9 @@ export function connect(options: ClientOptions, enlisting: Enlisting): Links {
   const propagateTo = new HostList(options.propagateTo);
   const settings =
     {service: serviceName(options.service), joinLockTimeoutMs: joinLockTimeoutMs(options.joinLockTimeoutMs)};
-  checkTls(tls);
+  const tls = tlsFromOption(options.tls);
   // With other coordinators, the variables may be those of assentctl for another cluster.
-  const inherited = nodes || tls !== undefined ? undefined : tlsFromEnvironment();
+  const inherited = nodes || options.tls !== undefined ? undefined : tlsFromEnvironment();
   const agentTls = inherited ? {...inherited, servername: undefined} : tls;
   const coordinators = new Coordinators(coordinatorAddresses(nodes), inherited ?? tls, TRY_TIMEOUT_MS);
   const reports = new Reports(coordinators);
@@ -126,6 +130,7 @@ export function connect(options: ClientOptions, enlisting: Enlisting): Links {
     safeguards,
     propagateTo,
     ...settings,
+    tenant: options.tenant,
     worker: new Worker(),
     testMode,
     needsCluster: (what) => {

@@ -1,7 +1,6 @@
 // Runs a function as a join: work in a caller's transaction that counts whole or not at all.
 import {createHash} from 'node:crypto';
 import {basename} from 'node:path';
-import {deserialize} from 'node:v8';
 import {checkConnections, type Connections} from '../branch/connections.js';
 import type {Links} from '../branch/links.js';
 import {isResourceName} from '../branch/local-sql.js';
@@ -18,9 +17,10 @@ import {AssentError, invalid, messageOf} from '../values/errors.js';
 import {checkOptions, type OptionTypes} from '../values/options.js';
 import {checkCallId, RECEIPT_HEADER, writeReceipt, type Receipt} from '../values/receipts.js';
 import type {Task} from '../values/scope.js';
-import {serializeResult} from '../values/stored-result.js';
+import {deserializeResult, serializeResult} from '../values/stored-result.js';
 import {Deadline, rethrowInterrupted} from '../values/time.js';
 import {warn} from '../values/warnings.js';
+import {compareOrigins, originOf, type Origin} from './join-origin.js';
 import {joinInTestMode} from './test-join.js';
 
 export interface JoinOptions<Own extends Connections = Connections> {
@@ -46,6 +46,8 @@ export interface JoinStyle<T> {
   readonly resources?: readonly string[];
   /** The application's function, if `work` only wraps it. */
   readonly handler?: unknown;
+  /** The header Host of the middleware's request. */
+  readonly host?: string | undefined;
   /** Has another worker of this server handle the request. */
   readonly passOn?: (holder: string, forMs: number) => Promise<T>;
 }
@@ -59,26 +61,25 @@ const OPTIONS: OptionTypes<JoinOptions> = {
 const RESOURCES_MAX = 64;
 const RESULT_BYTES_MAX = 1 << 20;
 
-function store(value: unknown): JoinResult {
+function store(value: unknown, origin: Origin): JoinResult {
   try {
-    const result = serializeResult(value);
+    const result = serializeResult(value, origin);
     return result.length <= RESULT_BYTES_MAX ? {result} : {resultDropped: true};
   } catch {
     return {resultDropped: true};
   }
 }
 
-function restore({result}: StartJoinReply, gtrid: string, key = ''): unknown {
+function restore({result}: StartJoinReply, gtrid: string, key = ''): {value: unknown; note?: unknown} {
   try {
-    return deserialize(result);  // A dropped result is empty, which fails here.
+    return deserializeResult(result);  // A dropped result is empty, which fails here.
   } catch {
     throw new AssentError('ALREADY_JOINED', `the join with key ${JSON.stringify(key)} has already finished ` +
       'successfully, but its result was not stored: return plain data, at most 1 MiB per transaction', {gtrid});
   }
 }
 
-/** Other services may get the same key. Without safeguards, only `resources` and the service's name tell them apart,
- * because a default would differ from the empty fingerprint of a replica of 0.4.0. */
+/** Without safeguards there is none, because it would differ from the empty fingerprint of a replica of 0.4.0. */
 function defaultFingerprint({safeguards}: Links, label: string, handler: unknown): string | undefined {
   if (!safeguards.on) return undefined;
   return createHash('sha256').update(JSON.stringify([label, String(handler)])).digest('hex');
@@ -116,10 +117,10 @@ class Join<T, Own extends Connections> {
           'sessions between calls: upgrade it, or turn the safeguards off', {gtrid: state.gtrid}));
       }
       if (started?.alreadyFinished) {
-        this.#warnOfSharedKey();
-        const result = restore(started, state.gtrid, this.options.key) as T;
+        const {value, note} = restore(started, state.gtrid, this.options.key);
+        this.#checkIsRetry(note as Origin | undefined);
         this.#calls.receipt = {join: started.firstJoinId, undone: false, effects: started.effects};
-        return result;
+        return value as T;
       }
       // The header may be old by the time a retry arrives.
       if (started?.remainingMs) state.deadline = new Deadline(Math.min(started.remainingMs, state.deadline.left));
@@ -144,9 +145,17 @@ class Join<T, Own extends Connections> {
       .catch(rethrowInterrupted);
   }
 
-  #warnOfSharedKey(): void {
-    const {links, options, style} = this;
-    if (links.safeguards.on || links.service || !style.parks || resourcesOf(links, options, style).length > 0) return;
+  #origin(host: string | undefined): Origin { return originOf(this.links, this.style.handler ?? this.work, host); }
+
+  #checkIsRetry(first: Origin | undefined): void {
+    const {links, options: {key}, style} = this;
+    const origins = compareOrigins(first, this.#origin(style.host));
+    if (origins === 'different') {
+      throw new AssentError('KEY_MISMATCH', `key ${JSON.stringify(key)} was used in this transaction by another ` +
+        'service: give each request its own, or give each service a name with ASSENT_SERVICE',
+      {gtrid: this.#state.gtrid});
+    }
+    if (origins === 'same' || links.service) return;
     links.safeguards.warnOnce('a request was taken for a retry because of its idempotency key, which another service ' +
       'may have used: give this one a name, with the option service or ASSENT_SERVICE');
   }
@@ -163,7 +172,9 @@ class Join<T, Own extends Connections> {
         links.safeguards.warnOfJoin('a join has locked rows on MariaDB or MySQL without changing them, and can lose ' +
           "those locks before its caller's commit");
       }
-      await tx.leave(key ? store(result) : {});
+      // A retry of 0.4.0 may use the address of another replica, but its middleware allowed no scope.
+      const host = tx.enlistments.members.size > 0 ? this.style.host : undefined;
+      await tx.leave(key ? store(result, this.#origin(host)) : {});
       return result;
     } catch (error) {
       throw await tx.giveUp(error);

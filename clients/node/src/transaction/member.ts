@@ -132,11 +132,30 @@ export class Member implements Opening {
         if (ordinary && branch instanceof OwnBranch) branch.useInsteadOfXa(this.#statements);
       }
       succeed(operation);
-    } else if (this.#resumed?.parked) {
-      this.#resumed.guard.main.submit(operation);
+    } else if (this.#resumed) {
+      const {guard} = this.#resumed;
+      this.setUp(operation, this.#resumed, () => { guard.main.submit(operation); });
     } else {
       send(operation);
     }
+  }
+
+  /** Runs a statement with which the framework sets up its connection, or calls `inside` if that is in a transaction.
+   * It may select a tenant, so a call to a parking first takes its turn. */
+  protected setUp(operation: Operation, branch: Branch, inside: () => void): void {
+    const {call} = this.enlistments;
+    const run = (): void => {
+      if (branch.parked) inside();
+      else send(operation);
+    };
+    if (!call || branch.parked) {
+      run();
+      return;
+    }
+    call.takeTurn().then(run, (error: unknown) => {
+      if (!call.state.ended) call.state.doom('BRANCH_VOTED_NO', error);
+      fail(operation, error);
+    });
   }
 
   #inside(operation: Operation, savepoints: Savepoints, keptForHooks: boolean): void {

@@ -9,7 +9,7 @@ import type {Operation} from '../drivers/borrower.js';
 import {makeHandle} from '../drivers/handle.js';
 import {AssentError, invalid} from '../values/errors.js';
 import type {Enlistments} from './enlistments.js';
-import {fail, Member, send, succeed} from './member.js';
+import {fail, Member, succeed} from './member.js';
 
 export const otherModes = (resource: string): AssentError => invalid('scope: a nested scope cannot change the ' +
   `isolation level or the access mode of ${resource}: set transactionOptions in the first scope that names it`);
@@ -81,8 +81,8 @@ export class NestedMember extends Member {
       // The task's earlier statements must not commit without this one.
       if (this.stage === 'returned' && !this.level.failure && !state.ended) state.doom('CLIENT_ROLLBACK', error);
       fail(operation, error);
-    } else if (opening && !this.branch && !guard.used && !branch.parked && !state.ended) {
-      send(operation);  // The framework sets up the connection, which is not in a transaction yet.
+    } else if (opening && !this.branch && !guard.used && !state.ended) {
+      this.setUp(operation, branch, () => { savepoints.submit({...operation, kind}, this.level); });
     } else {
       savepoints.submit({...operation, kind}, this.level);
     }

@@ -10,7 +10,7 @@ import {LOOKUP_INTERVAL_MS, type AgentDirectory, type Candidates} from './agent-
 import {Channel, encode} from './channel.js';
 import {isServiceError} from './coordinators.js';
 import {isPassing, serviceError, toFailure, type Failure} from './failure.js';
-import type {TlsOptions} from './tls.js';
+import type {Tls} from './tls.js';
 import {readFailure, type Caller, type WorkFailure} from './work-failure.js';
 
 // The agent ends a branch at the deadline and says so: calls give it time to.
@@ -91,7 +91,7 @@ export class Agents {
   readonly #byAddress = new Map<string, Agent>();
   readonly #choice: AgentChoice;
 
-  constructor(addresses: AgentAddresses | undefined, readonly tls: TlsOptions | undefined,
+  constructor(addresses: AgentAddresses | undefined, readonly tls: Tls | undefined,
     readonly retryForMs: number, readonly directory: AgentDirectory) {
     this.#choice = new AgentChoice(...agentAddresses(addresses));
   }

@@ -9,7 +9,7 @@ import {status} from '@grpc/grpc-js';
 import {Attend} from '../generated/messages.js';
 import {clearInterval, clearTimeout, setImmediate, setInterval, setTimeout} from '../values/timers.js';
 import {warn} from '../values/warnings.js';
-import {hostOf, socketOptions, type TlsOptions} from './tls.js';
+import {hostOf, socketOptions, type Tls} from './tls.js';
 
 const AGAIN_AFTER_MS = 1000;
 // A host that froze says nothing, not even that the connection broke.
@@ -19,7 +19,7 @@ const PLACES_MAX = 8;
 
 const UNIX = 'unix:';
 
-function dial(endpoint: string, tls: TlsOptions | undefined): ClientHttp2Session {
+function dial(endpoint: string, tls: Tls | undefined): ClientHttp2Session {
   if (endpoint.startsWith(UNIX)) {
     return connect('http://localhost', {createConnection: () => connectTo(endpoint.slice(UNIX.length))});
   }
@@ -45,7 +45,7 @@ class Place {
   /** The coordinator is older than this call. */
   useless = false;
 
-  constructor(readonly endpoint: string, readonly client: number, readonly tls: TlsOptions | undefined) {}
+  constructor(readonly endpoint: string, readonly client: number, readonly tls: Tls | undefined) {}
 
   attend(): void {
     if (this.#attends || this.useless) return;
@@ -113,7 +113,7 @@ export class Attendance {
   readonly #places = new Map<string, Place>();  // By endpoint, the one that was used last at the end.
 
   /** `goodbye` tells the coordinators that this client leaves its transactions to others. `flush` precedes it. */
-  constructor(readonly tls: TlsOptions | undefined, readonly goodbye: (client: number) => Promise<unknown>,
+  constructor(readonly tls: Tls | undefined, readonly goodbye: (client: number) => Promise<unknown>,
     readonly flush: () => Promise<unknown>) {}
 
   /** A transaction was begun there. */

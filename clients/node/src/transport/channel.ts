@@ -7,7 +7,8 @@ import type {Signal} from '../values/signal.js';
 import {Interrupted} from '../values/time.js';
 import type {Draft, Method} from '../wire/codec.js';
 import {DirectRoute} from './direct/route.js';
-import {channelSecurity, type TlsOptions} from './tls.js';
+import {channelSecurity} from './grpc-credentials.js';
+import type {Tls} from './tls.js';
 
 export interface CallOptions {
   readonly timeoutMs: number;
@@ -56,7 +57,7 @@ export class Channel {
   readonly #direct: DirectRoute | undefined;
 
   /** `onLost` is called when a direct connection to the server ends. */
-  constructor(readonly endpoint: string, tls: TlsOptions | undefined, onLost = ignore) {
+  constructor(readonly endpoint: string, tls: Tls | undefined, onLost = ignore) {
     const [secure, options] = channelSecurity(endpoint, tls);
     this.#client = new Client(endpoint, secure,
       {...OPTIONS, ...options, ...(isLoopback(endpoint) && {'grpc.enable_http_proxy': 0})});

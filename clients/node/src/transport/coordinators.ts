@@ -7,7 +7,7 @@ import {Backoff, Deadline, sleep} from '../values/time.js';
 import type {Draft, Method} from '../wire/codec.js';
 import {Channel, checkEndpoint, encode} from './channel.js';
 import {mayAskAgain, serviceError, toFailure, type Failure} from './failure.js';
-import type {TlsOptions} from './tls.js';
+import type {Tls} from './tls.js';
 
 // Wrong hints, or coordinators that come and go at ever new addresses, must not make the list grow
 // without end.
@@ -66,7 +66,7 @@ export class Coordinators {
   /** A promotion has found no leader, and no call has succeeded since. */
   leaderless = false;
 
-  constructor(endpoints: readonly string[], readonly tls: TlsOptions | undefined, readonly tryTimeoutMs: number) {
+  constructor(endpoints: readonly string[], readonly tls: Tls | undefined, readonly tryTimeoutMs: number) {
     if (endpoints.length === 0 || endpoints.length > NODES_MAX) {
       throw invalid(`coordinators has ${endpoints.length} entries: pass 1 to ${NODES_MAX}, host:port each`);
     }

@@ -1,7 +1,8 @@
 // Every private member of another library that this package uses, and the undocumented methods that it wraps.
 // Libraries are recognized by their members, because an instance does not reveal its version.
 import type {EventEmitter} from 'node:events';
-import type {ConnectionOptions} from 'node:tls';
+import type {Socket} from 'node:net';
+import {CallCredentials, ChannelCredentials, type experimental} from '@grpc/grpc-js';
 import {AssentError} from './errors.js';
 import {can, ignore, patch, type Callback, type Method} from './patch.js';
 
@@ -34,14 +35,24 @@ export function checkSupported(library: Library, instance: object): void {
   if (missing) throw unsupported(library, missing);
 }
 
-// grpc-js. If its internals differ, `edit` is not called.
+// grpc-js. It exports this abstract class, and marks the connector's interface as experimental.
 
-export function editTlsOptions(credentials: object, edit: (options: ConnectionOptions) => void): void {
-  patch(credentials, '_createSecureConnector', (original, args) => {
-    const connector = original(...args) as {connectionOptions?: ConnectionOptions};
-    if (connector.connectionOptions) edit(connector.connectionOptions);
-    return connector;
-  });
+/** Calls `handshake` for each new connection. */
+export class HandshakeCredentials extends ChannelCredentials {
+  constructor(readonly handshake: (plain: Socket) => Promise<Socket>) { super(); }
+
+  _isSecure(): boolean { return true; }
+
+  _equals(other: ChannelCredentials): boolean { return other === this; }
+
+  _createSecureConnector(): experimental.SecureConnector {
+    return {
+      connect: async (plain) => ({socket: await this.handshake(plain), secure: true}),
+      waitForReady: () => Promise.resolve(),
+      getCallCredentials: () => CallCredentials.createEmpty(),
+      destroy: ignore,
+    };
+  }
 }
 
 // pg. These members are optional, and its native client lacks some: a branch then begins when it is enlisted.

@@ -1,6 +1,6 @@
 // The result of a join, in the form in which a repeated call receives it.
 import {types} from 'node:util';
-import {serialize} from 'node:v8';
+import {DefaultDeserializer, DefaultSerializer, serialize} from 'node:v8';
 import {can} from './patch.js';
 
 function survivesCloning(value: object): boolean {
@@ -39,5 +39,23 @@ function cloneable(value: unknown, copies: Map<object, unknown>): unknown {
 }
 
 /** A structured clone. An object that does not survive one, such as a Decimal of Prisma, is replaced by the result of
- * its `toJSON`. Throws if the value cannot be stored. */
-export const serializeResult = (value: unknown): Buffer => serialize(cloneable(value, new Map()));
+ * its `toJSON`. Throws if the value cannot be stored. `note` follows it, where `v8.deserialize` ignores it. */
+export function serializeResult(value: unknown, note?: unknown): Buffer {
+  const writer = new DefaultSerializer();
+  writer.writeHeader();
+  writer.writeValue(cloneable(value, new Map()));
+  if (note !== undefined) writer.writeValue(note);
+  return writer.releaseBuffer();
+}
+
+/** Throws unless the bytes are a stored result. */
+export function deserializeResult(bytes: Uint8Array): {value: unknown; note?: unknown} {
+  const reader = new DefaultDeserializer(bytes);
+  reader.readHeader();
+  const value: unknown = reader.readValue();
+  try {
+    return {value, note: reader.readValue()};
+  } catch {
+    return {value};
+  }
+}

@@ -4,3 +4,6 @@ import './newest-orms.mjs';
 import './nestjs.mjs';
 import './fastify.mjs';
 import './differential.mjs';
+import {testNewestHooks} from './tenants.mjs';
+
+testNewestHooks();

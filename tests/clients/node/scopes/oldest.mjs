@@ -6,5 +6,7 @@ import './unawaited.mjs';
 import './safeguards.mjs';
 import './propagation.mjs';
 import './parking.mjs';
+import './tenants.mjs';
+import './shared-keys.mjs';
 import './receipts.mjs';
 import './workers.mjs';

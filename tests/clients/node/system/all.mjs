@@ -11,3 +11,4 @@ import './hygiene.mjs';
 import './checkouts.mjs';
 import './isolation.mjs';
 import './tls.mjs';
+import './renewal.mjs';

@@ -15,7 +15,7 @@ export const toml = (settings) =>
   Object.entries(settings).map(([key, value]) => `${key} = ${JSON.stringify(value)}\n`).join('');
 
 /** @type {(url: string, settings: object) => string} */
-function resource(url, settings) {
+export function resource(url, settings) {
   const {hostname: host, port, username: user, pathname} = new URL(url);
   return `[[resource]]\n${toml({...settings, host, port: Number(port), user, database: pathname.slice(1)})}`;
 }

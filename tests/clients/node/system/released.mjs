@@ -1,11 +1,16 @@
 // A released client with the current servers and the current client. RELEASED_CLIENT is its directory, which is named
 // after its commit.
 import assert from 'node:assert/strict';
+import {existsSync} from 'node:fs';
 import {after} from 'node:test';
 import {pathToFileURL} from 'node:url';
 import {ABORTED, assertKept, client, fail, gate, ignore, insert, OPTIONS, test} from './fixture.mjs';
 
-const {Client} = await import(pathToFileURL(`${process.env.RELEASED_CLIENT}/dist/index.mjs`));
+// A package's index may export the implementation of the copy that was loaded first, which is the current one.
+const entry = ['integrations/client.js', 'index.mjs'].map((name) => `${process.env.RELEASED_CLIENT}/dist/${name}`)
+  .find(existsSync);
+const {Client} = await import(pathToFileURL(entry));
+assert.notEqual(Client, client.constructor);
 const released = new Client(Object.fromEntries(Object.entries(OPTIONS).filter(([name]) => name !== 'promoteForMs')));
 after(() => released.close());
 
@@ -30,6 +35,18 @@ for (const [role, caller, service] of [['caller', released, client], ['service',
   test(`released ${role}: SELF_DEADLOCK aborts`, async () => {
     await assert.rejects(call('bank_pg', ignore), abortedBy('SELF_DEADLOCK', caller));
     await assertKept('bank_pg', []);
+  });
+}
+
+// f5977cc has no keys.
+if (knowsReasons) {
+  test('a retry gets the stored result from a replica of the other release', async () => {
+    for (const [first, second] of [[released, client], [client, released]]) {
+      await client.transaction(async ({context}) => {
+        await first.join(context, () => ({id: 7n}), {key: 'order-7'});
+        assert.deepEqual(await second.join(context, fail, {key: 'order-7'}), {id: 7n});
+      });
+    }
   });
 }
 

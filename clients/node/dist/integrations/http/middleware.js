@@ -119,7 +119,7 @@ function forNodeHttp(links, options) {
                     'Idempotency-Key header');
             }
             return content;
-        }, { connections, key, fingerprint, label, call, onReceipt }, { parks: true, passOn });
+        }, { connections, key, fingerprint, label, call, onReceipt }, { parks: true, passOn, host: request.headers.host });
     };
     return (request, response, next) => {
         if (joined.has(request)) {

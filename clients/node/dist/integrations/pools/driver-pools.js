@@ -16,15 +16,16 @@ const library_internals_js_1 = require("../../values/library-internals.js");
 const patch_js_1 = require("../../values/patch.js");
 const scope_js_1 = require("../../values/scope.js");
 const bypass_js_1 = require("./bypass.js");
+const checkout_hooks_js_1 = require("./checkout-hooks.js");
 const shared_pool_js_1 = require("./shared-pool.js");
 /** Its event `acquire` passes an internal object, and its query methods do not call getConnection. */
 const isMariadbPool = (pool) => (0, patch_js_1.can)(pool, 'getConnection', 'activeConnections');
 exports.isMariadbPool = isMariadbPool;
 function route(pool, method, shared) {
+    (0, checkout_hooks_js_1.noteUnpatched)(pool, method);
     // The application may have bound or promisified the method before it was patched.
-    if (!(0, exports.isMariadbPool)(pool)) {
-        pool.on?.('acquire', (connection) => shared.watch(connection));
-    }
+    if (!(0, exports.isMariadbPool)(pool))
+        (0, checkout_hooks_js_1.onAcquire)(pool, (connection) => shared.watch(connection));
     (0, patch_js_1.patch)(pool, method, (original, args) => {
         if (args[0] && typeof args[0] !== 'function')
             return original(...args); // Selects another pool of a cluster.
@@ -69,7 +70,7 @@ function sharePgPool(pool) {
     return route(pool, 'connect', new shared_pool_js_1.SharedPool(async () => {
         const connection = await pool.connect();
         return { connection, release: (closed) => connection.release(closed) };
-    }));
+    }, () => (0, checkout_hooks_js_1.hookOfDriverPool)(pool, 'connect')));
 }
 // In older releases of mysql2, destroy() of the promise API removes the connection from its pool before the handle
 // intercepts the call. release() would then leave it open forever.
@@ -88,7 +89,7 @@ function shareMysqlPool(pool, callbacks) {
     const shared = new shared_pool_js_1.SharedPool(async () => {
         const connection = await shared.waitFor(get);
         return { connection, release: () => { releaseToMysqlPool(connection); } };
-    });
+    }, () => (0, checkout_hooks_js_1.hookOfDriverPool)(pool, 'getConnection'));
     return route(pool, 'getConnection', shared);
 }
 /** A pool of the package mariadb, which Prisma uses. Only scopes support it. */

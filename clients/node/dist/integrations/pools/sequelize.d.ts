@@ -9,5 +9,6 @@ export interface Sequelize {
         destroyConnection(connection: object): unknown;
     };
     getQueryInterface(): object;
+    hasHook(name: string): boolean;
 }
 export declare function shareSequelize(sequelize: Sequelize): SharedPool;

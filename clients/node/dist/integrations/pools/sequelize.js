@@ -6,6 +6,7 @@ const handle_js_1 = require("../../drivers/handle.js");
 const library_internals_js_1 = require("../../values/library-internals.js");
 const patch_js_1 = require("../../values/patch.js");
 const scope_js_1 = require("../../values/scope.js");
+const checkout_hooks_js_1 = require("./checkout-hooks.js");
 const driver_pools_js_1 = require("./driver-pools.js");
 const shared_pool_js_1 = require("./shared-pool.js");
 // findOrCreate survives a duplicate key through a temporary function on PostgreSQL, which cannot be prepared, and by
@@ -31,10 +32,12 @@ function insertUnderSavepoint(sequelize) {
 function shareSequelize(sequelize) {
     (0, library_internals_js_1.checkSupported)('Sequelize', sequelize);
     const manager = sequelize.connectionManager;
+    const wrapper = (0, checkout_hooks_js_1.isReplaced)(manager, 'getConnection') ? 'a wrapper of getConnection()' : undefined;
+    const hook = () => sequelize.hasHook('afterPoolAcquire') ? 'a hook afterPoolAcquire' : wrapper;
     const shared = new shared_pool_js_1.SharedPool(async () => {
         const connection = await manager.getConnection({ type: 'write', useMaster: true });
         return { connection, release: (closed) => manager[closed ? 'destroyConnection' : 'releaseConnection'](connection) };
-    }, sequelize.options.isolationLevel);
+    }, hook, sequelize.options.isolationLevel);
     (0, patch_js_1.patch)(manager, 'getConnection', (original, args) => shared.checkOut(() => original(...args)));
     (0, driver_pools_js_1.routeRelease)(manager, 'releaseConnection');
     (0, driver_pools_js_1.routeRelease)(manager, 'destroyConnection', 'destroy');

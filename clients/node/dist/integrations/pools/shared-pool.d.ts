@@ -6,6 +6,7 @@ export declare const transactionOf: (connection: unknown) => Transaction | undef
 export declare class SharedPool implements Pool {
     #private;
     readonly lease: () => Promise<Lease>;
+    readonly checkoutHook: Pool['checkoutHook'];
     readonly isolation?: string | undefined;
     readonly attachments: Pool['attachments'];
     readonly waiters: Waiters;
@@ -14,7 +15,7 @@ export declare class SharedPool implements Pool {
     /** A client with safeguards manages it. */
     safeguards: boolean;
     readonly isExhausted: () => boolean;
-    constructor(lease: () => Promise<Lease>, isolation?: string | undefined);
+    constructor(lease: () => Promise<Lease>, checkoutHook: Pool['checkoutHook'], isolation?: string | undefined);
     /** Returns a handle inside a transaction, and undefined outside. */
     borrow(): Promise<object> | undefined;
     /** Whether the running code is in a transaction whose checkouts share one connection of this pool. */

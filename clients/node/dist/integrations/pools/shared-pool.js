@@ -15,6 +15,7 @@ const transactionOf = (connection) => transactions.get(connection);
 exports.transactionOf = transactionOf;
 class SharedPool {
     lease;
+    checkoutHook;
     isolation;
     attachments = new Map();
     waiters = new waiters_js_1.Waiters();
@@ -23,8 +24,9 @@ class SharedPool {
     /** A client with safeguards manages it. */
     safeguards = false;
     isExhausted = () => this.waiters.exhausted;
-    constructor(lease, isolation) {
+    constructor(lease, checkoutHook, isolation) {
         this.lease = lease;
+        this.checkoutHook = checkoutHook;
         this.isolation = isolation;
     }
     /** Returns a handle inside a transaction, and undefined outside. */

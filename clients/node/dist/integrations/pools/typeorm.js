@@ -5,15 +5,23 @@ exports.shareTypeorm = shareTypeorm;
 const library_internals_js_1 = require("../../values/library-internals.js");
 const patch_js_1 = require("../../values/patch.js");
 const scope_js_1 = require("../../values/scope.js");
+const checkout_hooks_js_1 = require("./checkout-hooks.js");
 const shared_pool_js_1 = require("./shared-pool.js");
 const connectionIn = (obtained) => Array.isArray(obtained) ? obtained[0] : obtained;
 function shareTypeorm(source) {
     (0, library_internals_js_1.checkSupported)('TypeORM', source);
     const { driver, options } = source;
+    const wrapped = (0, checkout_hooks_js_1.isReplaced)(driver, 'obtainMasterConnection');
+    const hook = () => {
+        if (wrapped)
+            return 'a wrapper of obtainMasterConnection()';
+        const { master, pool } = driver;
+        return master ? (0, checkout_hooks_js_1.hookOfDriverPool)(master, 'connect') : pool && (0, checkout_hooks_js_1.hookOfDriverPool)(pool, 'getConnection');
+    };
     const shared = new shared_pool_js_1.SharedPool(async () => {
         const connection = connectionIn(await driver.obtainMasterConnection());
         return { connection, release: (closed) => { connection.release(closed); } };
-    }, options.isolationLevel);
+    }, hook, options.isolationLevel);
     for (const method of ['obtainMasterConnection', 'obtainSlaveConnection']) {
         (0, patch_js_1.patch)(driver, method, async (original) => {
             const handle = await shared.borrow();

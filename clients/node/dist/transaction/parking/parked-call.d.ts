@@ -22,6 +22,8 @@ export declare class ParkedCall implements Visitor {
     get obstacle(): unknown;
     /** `makeGuard` is set for an attached or enlisted pool. */
     session(resource: string, pool: Pool, makeGuard?: MakeGuard): Promise<CallSession>;
+    /** Precedes a checkout that the parked session would serve. A refusal aborts the transaction. */
+    checkTenant(resource: string, pool: Pool): void;
     /** Call it once for each resource, after `takeTurn`. */
     atAgent(resource: string, options: BranchOptions | undefined): AgentBranch;
     takeTurn(): Promise<void>;

@@ -42,6 +42,8 @@ class ParkedCall {
         const { state, parking, parkings } = this;
         try {
             state.checkTakesWork();
+            if (!this.#sessions.has(resource))
+                this.checkTenant(resource, pool);
             const parked = await this.#wait(parking.sessions.pooled(resource, pool), () => parkings.freedAt, `no connection of the pool for ${resource} has become free`, 'enlarge the pool');
             state.checkTakesWork();
             const session = this.#sessions.get(resource) ?? new call_session_js_1.CallSession(state, parked, !makeGuard, makeGuard ?? ((...parts) => new guard_js_1.Guard(...parts)), () => this.takeTurn());
@@ -50,6 +52,16 @@ class ParkedCall {
         }
         catch (error) {
             this.#checkoutError ??= error instanceof errors_js_1.AssentError ? error : (0, driver_errors_js_1.driverFailure)('connecting', (0, driver_errors_js_1.causesOf)(error).find(driver_errors_js_1.isTransientConnectError) ?? error, { gtrid: state.gtrid, resource }, 'CONNECT');
+            throw error;
+        }
+    }
+    /** Precedes a checkout that the parked session would serve. A refusal aborts the transaction. */
+    checkTenant(resource, pool) {
+        try {
+            this.parking.sessions.checkTenant(resource, pool);
+        }
+        catch (error) {
+            this.state.doom('CLIENT_ROLLBACK', error);
             throw error;
         }
     }

@@ -18,6 +18,8 @@ export declare class ParkedSessions {
     on(pool: Pool): ParkedSession | undefined;
     /** The session that an earlier call has used, or else a new one from `pool`. */
     pooled(resource: string, pool: Pool): Promise<ParkedSession>;
+    /** Throws if a checkout by the running code might select another tenant than the one that the session has. */
+    checkTenant(resource: string, pool: Pool): void;
     /** Without `options`, those of an earlier call apply. */
     atAgent(resource: string, options: BranchOptions | undefined): AgentBranch;
     /** Returns the connections that have run no statement to their pools. */

@@ -46,10 +46,29 @@ class ParkedSessions {
             throw secondSession(resource);
         if (checkout)
             return checkout.session;
+        const tenant = this.#tenant(resource);
         const session = this.#checkOut(resource, pool);
-        this.#checkouts.set(resource, { pool, session });
+        this.#checkouts.set(resource, { pool, session, tenant });
         session.catch(() => this.#checkouts.delete(resource));
         return session;
+    }
+    /** Throws if a checkout by the running code might select another tenant than the one that the session has. */
+    checkTenant(resource, pool) {
+        const checkout = this.#checkouts.get(resource);
+        if (checkout?.pool !== pool)
+            return;
+        if (this.links.tenant) {
+            if (this.#tenant(resource) === checkout.tenant)
+                return;
+            throw (0, errors_js_1.invalid)(`this transaction has checked out its connection to ${resource} for another tenant: use one ` +
+                'transaction for each tenant, or select the tenant inside each scope and remove the option tenant');
+        }
+        const hook = pool.checkoutHook();
+        if (!hook)
+            return;
+        throw (0, errors_js_1.invalid)(`the pool for ${resource} has ${hook}, which may select a tenant, and does not run again for the ` +
+            "connection that this transaction keeps: set the client's option tenant to a function that returns the current " +
+            "tenant, or to () => '' if no checkout depends on the request");
     }
     /** Without `options`, those of an earlier call apply. */
     atAgent(resource, options) {
@@ -78,6 +97,13 @@ class ParkedSessions {
     async close() {
         this.state.ended = true;
         await Promise.all([...this.#sessions].map((session) => session.close()));
+    }
+    #tenant(resource) {
+        const tenant = this.links.tenant?.(resource);
+        // One object could stand for different tenants at different times.
+        if (Object(tenant) === tenant)
+            throw (0, errors_js_1.invalid)('the option tenant has returned an object: return a name or an id');
+        return tenant;
     }
     async #checkOut(resource, pool) {
         const { state } = this;

@@ -128,7 +128,7 @@ function forNodeHttp(links: Links, options: MiddlewareOptions): Middleware {
           'Idempotency-Key header');
       }
       return content;
-    }, {connections, key, fingerprint, label, call, onReceipt}, {parks: true, passOn});
+    }, {connections, key, fingerprint, label, call, onReceipt}, {parks: true, passOn, host: request.headers.host});
   };
   return (request, response, next) => {
     if (joined.has(request)) {

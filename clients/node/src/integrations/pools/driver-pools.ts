@@ -1,6 +1,5 @@
 // Pools of the drivers, which Kysely and Drizzle use too. Their query methods check out through the patched method.
 import {AsyncResource} from 'node:async_hooks';
-import type {EventEmitter} from 'node:events';
 import {promisify} from 'node:util';
 import {CLOSED} from '../../drivers/borrower.js';
 import {unwrap} from '../../drivers/drivers.js';
@@ -10,6 +9,7 @@ import {hasLeftPool} from '../../values/library-internals.js';
 import {callBack, can, ignore, patch, type Callback, type Method} from '../../values/patch.js';
 import {unscoped} from '../../values/scope.js';
 import {checkBypass} from './bypass.js';
+import {hookOfDriverPool, noteUnpatched, onAcquire} from './checkout-hooks.js';
 import {SharedPool} from './shared-pool.js';
 
 export interface Pooled { release: (closed?: boolean) => unknown }
@@ -18,10 +18,9 @@ export interface Pooled { release: (closed?: boolean) => unknown }
 export const isMariadbPool = (pool: object): boolean => can(pool, 'getConnection', 'activeConnections');
 
 function route(pool: object, method: string, shared: SharedPool): SharedPool {
+  noteUnpatched(pool, method);
   // The application may have bound or promisified the method before it was patched.
-  if (!isMariadbPool(pool)) {
-    (pool as Partial<EventEmitter>).on?.('acquire', (connection: object) => shared.watch(connection));
-  }
+  if (!isMariadbPool(pool)) onAcquire(pool, (connection) => shared.watch(connection));
   patch(pool, method, (original, args) => {
     if (args[0] && typeof args[0] !== 'function') return original(...args);  // Selects another pool of a cluster.
     const callback = args[0] as Callback | undefined;
@@ -62,7 +61,7 @@ export function sharePgPool(pool: {connect(): Promise<Pooled>}): SharedPool {
   return route(pool, 'connect', new SharedPool(async () => {
     const connection = await pool.connect();
     return {connection, release: (closed) => connection.release(closed)};
-  }));
+  }, () => hookOfDriverPool(pool as object, 'connect')));
 }
 
 // In older releases of mysql2, destroy() of the promise API removes the connection from its pool before the handle
@@ -81,7 +80,7 @@ export function shareMysqlPool(pool: {getConnection: Method}, callbacks: boolean
   const shared: SharedPool = new SharedPool(async () => {
     const connection = await shared.waitFor(get) as Pooled;
     return {connection, release: () => { releaseToMysqlPool(connection); }};
-  });
+  }, () => hookOfDriverPool(pool as object, 'getConnection'));
   return route(pool, 'getConnection', shared);
 }
 

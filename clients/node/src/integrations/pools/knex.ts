@@ -4,16 +4,24 @@ import {borrowerOf} from '../../drivers/handle.js';
 import {checkSupported, KNEX_DISPOSED} from '../../values/library-internals.js';
 import {patch} from '../../values/patch.js';
 import {inLocalCall, unscoped} from '../../values/scope.js';
+import {isReplaced, mayUseConnection} from './checkout-hooks.js';
 import {routeRelease} from './driver-pools.js';
 import {SharedPool} from './shared-pool.js';
 
 export interface KnexClient {
+  readonly pool?: object;
   acquireConnection(): Promise<{[KNEX_DISPOSED]?: unknown}>;
   releaseConnection(connection: object): unknown;
 }
 
 export function shareKnex(client: KnexClient): SharedPool {
   checkSupported('Knex', client);
+  let hook = isReplaced(client, 'acquireConnection') ? 'a wrapper of acquireConnection()' : undefined;
+  // This pool does not list its listeners.
+  patch(client.pool ?? {}, 'on', (original, args) => {
+    if (args[0] === 'acquireSuccess' && mayUseConnection(args[1])) hook ??= 'a listener of acquireSuccess';
+    return original(...args);
+  });
   const shared = new SharedPool(async () => {
     const connection = await client.acquireConnection();
     return {connection, release: (closed) => {
@@ -21,7 +29,7 @@ export function shareKnex(client: KnexClient): SharedPool {
       if (closed && !('threadId' in connection)) connection[KNEX_DISPOSED] = 'closed by Assent';
       return client.releaseConnection(connection);
     }};
-  });
+  }, () => hook);
   patch(client, 'acquireConnection', (original) => shared.checkOut(original));
   routeRelease(client, 'releaseConnection');
   // The cancellation misses a statement that is still waiting for its turn on the shared connection.

@@ -3,6 +3,7 @@ import {borrowerOf, deriveHandle} from '../../drivers/handle.js';
 import {checkSupported} from '../../values/library-internals.js';
 import {patch} from '../../values/patch.js';
 import {inLocalCall} from '../../values/scope.js';
+import {isReplaced} from './checkout-hooks.js';
 import {routeRelease} from './driver-pools.js';
 import {SharedPool} from './shared-pool.js';
 
@@ -14,6 +15,7 @@ export interface Sequelize {
     destroyConnection(connection: object): unknown;
   };
   getQueryInterface(): object;
+  hasHook(name: string): boolean;
 }
 
 // findOrCreate survives a duplicate key through a temporary function on PostgreSQL, which cannot be prepared, and by
@@ -39,10 +41,12 @@ function insertUnderSavepoint(sequelize: Sequelize): void {
 export function shareSequelize(sequelize: Sequelize): SharedPool {
   checkSupported('Sequelize', sequelize);
   const manager = sequelize.connectionManager;
+  const wrapper = isReplaced(manager, 'getConnection') ? 'a wrapper of getConnection()' : undefined;
+  const hook = (): string | undefined => sequelize.hasHook('afterPoolAcquire') ? 'a hook afterPoolAcquire' : wrapper;
   const shared = new SharedPool(async () => {
     const connection = await manager.getConnection({type: 'write', useMaster: true});
     return {connection, release: (closed) => manager[closed ? 'destroyConnection' : 'releaseConnection'](connection)};
-  }, sequelize.options.isolationLevel);
+  }, hook, sequelize.options.isolationLevel);
   patch(manager, 'getConnection', (original, args) => shared.checkOut(() => original(...args)));
   routeRelease(manager, 'releaseConnection');
   routeRelease(manager, 'destroyConnection', 'destroy');

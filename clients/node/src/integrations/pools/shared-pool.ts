@@ -27,7 +27,8 @@ export class SharedPool implements Pool {
   safeguards = false;
   readonly isExhausted = (): boolean => this.waiters.exhausted;
 
-  constructor(readonly lease: () => Promise<Lease>, readonly isolation?: string) {}
+  constructor(readonly lease: () => Promise<Lease>, readonly checkoutHook: Pool['checkoutHook'],
+    readonly isolation?: string) {}
 
   /** Returns a handle inside a transaction, and undefined outside. */
   borrow(): Promise<object> | undefined {

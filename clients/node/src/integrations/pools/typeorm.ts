@@ -2,6 +2,7 @@
 import {checkSupported} from '../../values/library-internals.js';
 import {patch} from '../../values/patch.js';
 import {inLocalCall} from '../../values/scope.js';
+import {hookOfDriverPool, isReplaced} from './checkout-hooks.js';
 import {SharedPool} from './shared-pool.js';
 
 interface Pooled { release: (closed?: boolean) => void }
@@ -19,10 +20,16 @@ const connectionIn = (obtained: Obtained): Pooled => Array.isArray(obtained) ? o
 export function shareTypeorm(source: DataSource): SharedPool {
   checkSupported('TypeORM', source);
   const {driver, options} = source;
+  const wrapped = isReplaced(driver, 'obtainMasterConnection');
+  const hook = (): string | undefined => {
+    if (wrapped) return 'a wrapper of obtainMasterConnection()';
+    const {master, pool} = driver as {master?: object; pool?: object};
+    return master ? hookOfDriverPool(master, 'connect') : pool && hookOfDriverPool(pool, 'getConnection');
+  };
   const shared = new SharedPool(async () => {
     const connection = connectionIn(await driver.obtainMasterConnection());
     return {connection, release: (closed) => { connection.release(closed); }};
-  }, options.isolationLevel);
+  }, hook, options.isolationLevel);
   for (const method of ['obtainMasterConnection', 'obtainSlaveConnection']) {
     patch(driver, method, async (original) => {
       const handle = await shared.borrow() as Pooled | undefined;

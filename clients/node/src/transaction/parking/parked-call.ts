@@ -43,6 +43,7 @@ export class ParkedCall implements Visitor {
     const {state, parking, parkings} = this;
     try {
       state.checkTakesWork();
+      if (!this.#sessions.has(resource)) this.checkTenant(resource, pool);
       const parked = await this.#wait(parking.sessions.pooled(resource, pool), () => parkings.freedAt,
         `no connection of the pool for ${resource} has become free`, 'enlarge the pool');
       state.checkTakesWork();
@@ -53,6 +54,16 @@ export class ParkedCall implements Visitor {
     } catch (error) {
       this.#checkoutError ??= error instanceof AssentError ? error : driverFailure('connecting',
         causesOf(error).find(isTransientConnectError) ?? error, {gtrid: state.gtrid, resource}, 'CONNECT');
+      throw error;
+    }
+  }
+
+  /** Precedes a checkout that the parked session would serve. A refusal aborts the transaction. */
+  checkTenant(resource: string, pool: Pool): void {
+    try {
+      this.parking.sessions.checkTenant(resource, pool);
+    } catch (error) {
+      this.state.doom('CLIENT_ROLLBACK', error);
       throw error;
     }
   }

@@ -17,9 +17,16 @@ const secondSession = (resource: string): Error => invalid(`an earlier call of t
   'in another way, and this one would not see its changes: use one pool, or tx.execute with the same options, in ' +
   'all handlers');
 
+interface Checkout {
+  readonly pool: Pool;
+  readonly session: Promise<ParkedSession>;
+  /** The result of the client's option `tenant` at that time. */
+  readonly tenant: unknown;
+}
+
 export class ParkedSessions {
   readonly own = new OwnBranches();
-  readonly #checkouts = new Map<string, {readonly pool: Pool; readonly session: Promise<ParkedSession>}>();
+  readonly #checkouts = new Map<string, Checkout>();
   readonly #sessions = new Set<ParkedSession>();
   readonly #atAgents = new Map<string, AgentBranch>();
   readonly #registration: Registration;
@@ -42,10 +49,27 @@ export class ParkedSessions {
     const checkout = this.#checkouts.get(resource);
     if (this.#atAgents.has(resource) || (checkout && checkout.pool !== pool)) throw secondSession(resource);
     if (checkout) return checkout.session;
+    const tenant = this.#tenant(resource);
     const session = this.#checkOut(resource, pool);
-    this.#checkouts.set(resource, {pool, session});
+    this.#checkouts.set(resource, {pool, session, tenant});
     session.catch(() => this.#checkouts.delete(resource));
     return session;
+  }
+
+  /** Throws if a checkout by the running code might select another tenant than the one that the session has. */
+  checkTenant(resource: string, pool: Pool): void {
+    const checkout = this.#checkouts.get(resource);
+    if (checkout?.pool !== pool) return;
+    if (this.links.tenant) {
+      if (this.#tenant(resource) === checkout.tenant) return;
+      throw invalid(`this transaction has checked out its connection to ${resource} for another tenant: use one ` +
+        'transaction for each tenant, or select the tenant inside each scope and remove the option tenant');
+    }
+    const hook = pool.checkoutHook();
+    if (!hook) return;
+    throw invalid(`the pool for ${resource} has ${hook}, which may select a tenant, and does not run again for the ` +
+      "connection that this transaction keeps: set the client's option tenant to a function that returns the current " +
+      "tenant, or to () => '' if no checkout depends on the request");
   }
 
   /** Without `options`, those of an earlier call apply. */
@@ -75,6 +99,13 @@ export class ParkedSessions {
   async close(): Promise<void> {
     this.state.ended = true;
     await Promise.all([...this.#sessions].map((session) => session.close()));
+  }
+
+  #tenant(resource: string): unknown {
+    const tenant: unknown = this.links.tenant?.(resource);
+    // One object could stand for different tenants at different times.
+    if (Object(tenant) === tenant) throw invalid('the option tenant has returned an object: return a name or an id');
+    return tenant;
   }
 
   async #checkOut(resource: string, pool: Pool): Promise<ParkedSession> {

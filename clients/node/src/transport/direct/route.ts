@@ -11,7 +11,7 @@ import type {Signal} from '../../values/signal.js';
 import {Deadline} from '../../values/time.js';
 import type {Method} from '../../wire/codec.js';
 import {serviceError} from '../failure.js';
-import {hostOf, socketOptions, type TlsOptions} from '../tls.js';
+import {hostOf, socketOptions, type Tls} from '../tls.js';
 import {DirectConnection} from './connection.js';
 import {KIND} from './frames.js';
 
@@ -36,7 +36,7 @@ export class DirectRoute {
   #closed = false;
 
   /** `offer` gets a ticket over gRPC. `onLost` is called when an established connection ends. */
-  constructor(readonly endpoint: string, readonly tls: TlsOptions | undefined,
+  constructor(readonly endpoint: string, readonly tls: Tls | undefined,
     readonly offer: (timeoutMs: number) => Promise<DirectOffer>, readonly onLost: () => void) {}
 
   get ready(): boolean { return this.#ready !== undefined; }
