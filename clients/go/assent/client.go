@@ -77,10 +77,11 @@ func NewClient(config Config) (*Client, error) {
 	c.heldSessions.Max, c.heldSessions.Timeout = config.HeldSessionsMax, config.Timeouts.Hold
 	c.heldSessions.Closing, c.stopHolding = context.WithCancel(context.Background())
 	c.parkings.Stopping, c.stopParking = context.WithCancel(context.Background())
-	c.parkingSetup = own.Parking{LockTimeout: timing.Max(config.JoinLockTimeout, 0), Restored: config.TenantSettings}
-	c.coordinators = transport.NewCoordinators(&transport.Dialer{TLS: config.TLS, Options: config.DialOptions},
+	c.parkingSetup = own.Parking{LockTimeout: timing.Max(config.JoinLockTimeout, 0), Restored: config.TenantSettings,
+		Tenant: config.Tenant}
+	c.coordinators = transport.NewCoordinators(&transport.Dialer{TLS: config.TLS, Logf: c.logf, Options: config.DialOptions},
 		config.Coordinators, config.Timeouts.Attempt, c.ahead.ExpireAll)
-	c.agents = transport.NewAgents(&transport.Dialer{TLS: config.AgentTLS, Options: config.DialOptions},
+	c.agents = transport.NewAgents(&transport.Dialer{TLS: config.AgentTLS, Logf: c.logf, Options: config.DialOptions},
 		config.ResourceAgentLists, config.Agents, transport.NewAgentDirectory(c.coordinators.Do, config.fallbackAgents()),
 		config.Timeouts.Work)
 	c.reports = transaction.Reports{Background: c.background, Coordinators: c.coordinators, Ahead: &c.ahead,

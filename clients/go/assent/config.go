@@ -1,10 +1,9 @@
 package assent
 
 import (
+	"context"
 	"crypto/tls"
-	"crypto/x509"
 	"log"
-	"os"
 	"regexp"
 	"strings"
 	"time"
@@ -59,6 +58,10 @@ type Config struct {
 	// TenantSettings names PostgreSQL settings, such as "app.tenant", that a called service with Safeguards restores
 	// after each call. It always restores the role, search_path and lock_timeout.
 	TenantSettings []string
+	// Tenant applies with Safeguards. It returns the tenant that the resource's pool would select in a checkout with
+	// this context. A transaction's calls share one checkout, so it aborts if they have different tenants. If Tenant
+	// is nil, it aborts if any context value differs that the pool has read during the checkout.
+	Tenant func(ctx context.Context, resource string) string
 	// TestMode is for an application's unit tests. The client then uses no servers, and commits the databases of a
 	// transaction one after another, which is not atomic.
 	TestMode bool
@@ -88,31 +91,9 @@ type Timeouts struct {
 }
 
 // LoadTLS reads PEM files, such as those of `assentctl certs`. certFile and keyFile may both be empty.
+// A client with the result, or with a clone of it, reads the files again whenever it opens a connection.
 func LoadTLS(caFile, certFile, keyFile string) (*tls.Config, error) {
-	pem, err := os.ReadFile(caFile)
-	if err != nil {
-		return nil, values.Invalid("the CA file cannot be read: %v", err)
-	}
-	config := &tls.Config{RootCAs: x509.NewCertPool(), MinVersion: tls.VersionTLS12}
-	if !config.RootCAs.AppendCertsFromPEM(pem) {
-		return nil, values.Invalid("the CA file %q contains no PEM certificate", caFile)
-	}
-	if err := addCertificate(config, certFile, keyFile); err != nil {
-		return nil, err
-	}
-	return config, nil
-}
-
-func addCertificate(config *tls.Config, certFile, keyFile string) error {
-	if certFile == "" && keyFile == "" {
-		return nil
-	}
-	pair, err := tls.LoadX509KeyPair(certFile, keyFile)
-	if err != nil {
-		return values.Invalid("the certificate %q and key %q cannot be loaded: %v", certFile, keyFile, err)
-	}
-	config.Certificates = []tls.Certificate{pair}
-	return nil
+	return transport.LoadTLS(caFile, certFile, keyFile)
 }
 
 // complete fills in the defaults, copies what the caller could change, and validates the result.

@@ -132,11 +132,11 @@ func environmentTLS() (*tls.Config, error) {
 	if os.Getenv(caVariable) == "" {
 		return nil, nil
 	}
-	config, err := LoadTLS(os.Getenv(caVariable), "", "")
-	if err != nil {
+	if _, err := LoadTLS(os.Getenv(caVariable), "", ""); err != nil {
 		return nil, fmt.Errorf("%w; check %s", err, caVariable)
 	}
-	if err := addCertificate(config, os.Getenv(certVariable), os.Getenv(keyVariable)); err != nil {
+	config, err := LoadTLS(os.Getenv(caVariable), os.Getenv(certVariable), os.Getenv(keyVariable))
+	if err != nil {
 		return nil, fmt.Errorf("%w; check %s and %s", err, certVariable, keyVariable)
 	}
 	return config, nil

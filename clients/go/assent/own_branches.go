@@ -13,8 +13,8 @@ import (
 // host gives the driver adapters access to a transaction.
 type host struct{ tx *Tx }
 
-func (h host) Enter(ctx context.Context, source own.Source, texts []string) (*own.Call, error) {
-	call, err := h.admit(ctx, source, texts)
+func (h host) Enter(ctx, request context.Context, source own.Source, texts []string) (*own.Call, error) {
+	call, err := h.admit(ctx, request, source, texts)
 	if err != nil && len(texts) > 0 {
 		h.tx.mu.Lock()
 		defer h.tx.mu.Unlock()
@@ -75,7 +75,7 @@ func (h host) take(op *work.Operation, source own.Source) (*own.Branch, error) {
 	return branch, nil
 }
 
-func (h host) admit(ctx context.Context, source own.Source, texts []string) (*own.Call, error) {
+func (h host) admit(ctx, request context.Context, source own.Source, texts []string) (*own.Call, error) {
 	op, err := h.tx.startStatement(ctx)
 	if err != nil {
 		return nil, err
@@ -83,6 +83,9 @@ func (h host) admit(ctx context.Context, source own.Source, texts []string) (*ow
 	branch, err := h.take(op, source)
 	if err != nil {
 		return nil, err
+	}
+	if err := branch.Request(request); err != nil {
+		return nil, op.End(err)
 	}
 	if !branch.Begun() {
 		if err := h.tx.beginOwn(op.Context(), branch); err != nil {

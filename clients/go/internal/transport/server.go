@@ -17,7 +17,6 @@ import (
 	"google.golang.org/grpc/backoff"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/connectivity"
-	"google.golang.org/grpc/credentials"
 	"google.golang.org/grpc/credentials/insecure"
 	health "google.golang.org/grpc/health/grpc_health_v1"
 	"google.golang.org/grpc/keepalive"
@@ -51,6 +50,7 @@ func CheckAddress(address string) error {
 type Dialer struct {
 	Role           string // "coordinator" or "agent", for messages.
 	TLS            *tls.Config
+	Logf           func(string, ...any)
 	Options        []grpc.DialOption
 	ConnectTimeout time.Duration
 
@@ -100,7 +100,7 @@ func (d *Dialer) dial(address string) (*grpc.ClientConn, error) {
 			return new(net.Dialer).DialContext(ctx, "unix", socket)
 		}))
 	} else if d.TLS != nil {
-		security = grpc.WithTransportCredentials(credentials.NewTLS(d.TLS))
+		security = grpc.WithTransportCredentials(newRenewedTLS(d.TLS, d.Logf))
 	}
 	return grpc.NewClient("passthrough:///"+address, append(append(options, security), d.Options...)...)
 }

@@ -60,6 +60,7 @@ type Branch struct {
 	member     member
 	history    history
 	parked     parked
+	checkout   checkout
 	begin      []string   // The statements that began the transaction on the connection.
 	local      *localTx   // Nil unless Local.
 	promotion  *promotion // Nil unless it was promoted.
@@ -135,7 +136,9 @@ func (b *Branch) acquire(ctx context.Context) error {
 	if b.settings.InJoin && b.Source.Watch != nil {
 		b.starved = b.Source.Watch()
 	}
+	ctx, done := b.forCheckout(ctx)
 	conn, err := b.Source.Acquire(ctx)
+	done()
 	if err != nil {
 		b.discarded = true
 		return newFailure(b.Source.Resource, dberrors.Connect, "no connection is available", drivers.Describe(err))

@@ -26,8 +26,8 @@ type Source struct {
 
 // Host is a transaction, as the driver adapters see it.
 type Host interface {
-	// Enter starts a call on the source's branch, and begins that if necessary.
-	Enter(ctx context.Context, source Source, texts []string) (*Call, error)
+	// Enter starts a call on the source's branch, and begins that if necessary. See Branch.Request for request.
+	Enter(ctx, request context.Context, source Source, texts []string) (*Call, error)
 	// WithBranch calls f with the turn of the source's branch, which it does not begin. An error prevents the commit.
 	WithBranch(ctx context.Context, source Source, f func(*Branch) error) error
 	// Committed is called after the Commit of a sql.Tx. If that ends the transaction, it returns the result.
@@ -89,7 +89,7 @@ func (h Handle) Fail(err error) error {
 
 // Enter starts a call that sends these SQL texts. The caller must end it.
 func (h Handle) Enter(ctx context.Context, texts ...string) (*Call, error) {
-	call, err := h.admit(ctx, texts)
+	call, err := h.admit(ctx, ctx, texts)
 	if err != nil {
 		return nil, err
 	}
@@ -126,14 +126,17 @@ func (h Handle) author(ctx context.Context, nesting *Nesting) author {
 }
 
 // Borrow starts a call that runs no statement of the application. The caller must end it.
-func (h Handle) Borrow() (*Call, error) { return h.admit(context.Background(), nil) }
+func (h Handle) Borrow() (*Call, error) { return h.admit(context.Background(), nil, nil) }
 
-func (h Handle) admit(ctx context.Context, texts []string) (*Call, error) {
+func (h Handle) admit(ctx, request context.Context, texts []string) (*Call, error) {
 	if h.host == nil {
 		return nil, values.Invalid("%s: the transaction is nil: use the one of Run or Join. FromContext returns nil "+
 			"for a request without the header assent-transaction", h.source.Resource)
 	}
-	call, err := h.host.Enter(ctx, h.source, texts)
+	if h.tx != nil {
+		request = h.tx.ctx
+	}
+	call, err := h.host.Enter(ctx, request, h.source, texts)
 	if err == nil {
 		call.tolerant, call.tx = h.tolerant, h.tx
 	}

@@ -27,7 +27,7 @@ type parked struct {
 
 // Resume passes a parked branch to the next call, and forgets the transactions and savepoints of the last.
 func (b *Branch) Resume(settings Settings) {
-	b.settings, b.history, b.parked.asked = settings, history{}, false
+	b.settings, b.history, b.parked.asked, b.checkout.earlier = settings, history{}, false, true
 	m, g := &b.member, &b.guard
 	m.open.Store(0)
 	m.overlapped, m.locker = false, nil

@@ -18,6 +18,8 @@ type Parking struct {
 	LockTimeout time.Duration // 0 keeps the database's.
 	// Restored names the PostgreSQL settings that a call must not pass on, besides the role and search_path.
 	Restored []string
+	// Tenant is Config.Tenant.
+	Tenant func(ctx context.Context, resource string) string
 }
 
 // sessionSettings is the SQL that keeps the settings of a parked session.
