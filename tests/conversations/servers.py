@@ -1,9 +1,11 @@
 """The databases, coordinators and agents that all applications of a run share."""
 import functools
+import os
 from typing import Dict, List
 
 from assent_testkit.cluster import PREPARED_BRANCHES, open_to_clients
 from assent_testkit.databases.mariadb import Mariadb
+from assent_testkit.databases.mysql import Mysql
 from assent_testkit.databases.postgresql import Postgresql
 from assent_testkit.databases.server import Server
 from assent_testkit.deployment import Deployment
@@ -24,7 +26,8 @@ class Servers:
             profile={**QUICK_RECOVERY, "prepare_timeout_ms": 10_000} if for_kills else {})
         self.databases: Dict[str, Server] = {
             "pg": Postgresql(self.members, options=["--max_connections=300"]),
-            "my": Mariadb(self.members, options=["--max-connections=300"])}
+            "my": (Mysql if os.environ.get("ASSENT_MYSQL") else Mariadb)(
+                self.members, options=["--max-connections=300"])}
         self.urls = {name: open_to_clients(server) for name, server in self.databases.items()}
         for server in self.databases.values():
             server.run("CREATE TABLE items (id varchar(80) PRIMARY KEY, balance int NOT NULL)")

@@ -50,8 +50,9 @@ std::optional<WorkError> ParkedSession::Park(std::chrono::milliseconds lock_time
   const std::string limit = std::to_string(seconds.count());
   return Run(
       "SET @assent_lock_wait = @@innodb_lock_wait_timeout, @assent_metadata_wait = "
-      "@@lock_wait_timeout, innodb_lock_wait_timeout = LEAST(@@innodb_lock_wait_timeout, " +
-      limit + "), lock_wait_timeout = LEAST(@@lock_wait_timeout, " + limit + ")");
+      "@@lock_wait_timeout, innodb_lock_wait_timeout = CAST(LEAST(@@innodb_lock_wait_timeout, " +
+      limit + ") AS UNSIGNED), lock_wait_timeout = CAST(LEAST(@@lock_wait_timeout, " + limit +
+      ") AS UNSIGNED)");
 }
 
 std::optional<WorkError> ParkedSession::BeginCall() {

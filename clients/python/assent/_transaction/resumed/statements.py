@@ -48,7 +48,7 @@ def for_mysql(options: ServiceOptions) -> Settings:
         return Settings([], [], [])
     seconds = -(-options.lock_timeout_ms // 1000)
     limit = ", ".join(f"@assent_{name} = @@session.{name}, "
-                      f"@@session.{name} = LEAST(@@session.{name}, {seconds})"
+                      f"@@session.{name} = CAST(LEAST(@@session.{name}, {seconds}) AS UNSIGNED)"
                       for name in _MYSQL_TIMEOUTS)
     restore = ", ".join(
         f"@@session.{name} = CAST(IF(@@session.{name} = LEAST(@assent_{name}, {seconds}), "
