@@ -521,6 +521,8 @@ class OrderGuard {
   // Whether the guard's table exists. Changes nothing.
   virtual Result<bool> IsInstalled() = 0;
   virtual Status Install() = 0;
+  // Fails while branches from before a restart prevent a guard. Changes nothing in the database.
+  virtual Status CheckRecovered() { return Ok(); }
   // Establishes or continues the guard. Call it several times a second.
   virtual Status Renew() = 0;
 };

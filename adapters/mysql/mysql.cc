@@ -163,6 +163,7 @@ class MysqlResourceManager final : public ResourceManager {
 
  private:
   void AddSeenFindings(ProbeReport* report) const {
+    memory_->names_watch.Probed(report);
     for (Finding& finding : memory_->Findings()) report->findings.push_back(std::move(finding));
   }
   // Short timeouts, for calls on which an operator waits.

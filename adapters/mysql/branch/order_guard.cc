@@ -1,6 +1,7 @@
 #include "adapters/mysql/branch/order_guard.h"
 
 #include "adapters/common/commit_order.h"
+#include "adapters/common/tables.h"
 #include "adapters/mysql/finish/listing.h"
 #include "adapters/mysql/replication/primary.h"
 #include "base/concat.h"
@@ -45,9 +46,7 @@ Result<bool> InnodbOrderGuard::IsInstalled() {
 
 Status InnodbOrderGuard::Install() {
   if (Status primary = RequirePrimary(WhyNotPrimary(*connection_)); !primary.ok()) return primary;
-  const std::string sql = Concat({"CREATE TABLE IF NOT EXISTS ", kInnodbOrderTable,
-                                  " (gid VARBINARY(200) PRIMARY KEY, ", kGuardMissing,
-                                  " BIGINT UNSIGNED NOT NULL) ENGINE=InnoDB"});
+  const std::string sql = InnodbOrderTableSql();
   Status status = Query(sql).status();
   if (status.code() != Code::kFailedPrecondition) return status;
   return FailedPrecondition(status.message() +

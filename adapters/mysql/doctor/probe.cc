@@ -173,13 +173,21 @@ Status FindMessageRoutines(Connection& connection, const ConnectOptions& options
       " AND routine_name = 'assent_seal'), (SELECT COUNT(*) FROM information_schema.routines"
       " WHERE routine_schema = DATABASE() AND routine_name = 'assent_step'),"
       " (SELECT COUNT(*) FROM information_schema.tables WHERE table_schema = DATABASE()"
-      " AND table_name = 'assent_seals')");
+      " AND table_name = 'assent_seals'), (SELECT COUNT(*) FROM information_schema.tables WHERE "
+      "table_schema = DATABASE() AND table_name = 'assent_inbox')");
   if (const auto* error = std::get_if<SqlError>(&answer)) {
     return Lost("looking for the outbox", *error);
   }
   const Row& counts = std::get<std::vector<Row>>(answer).at(0);
-  report->has_outbox = counts[0] != "0";
-  report->has_inbox = counts[1] != "0";
+  // MySQL omits a procedure whose grant comes from a role.
+  const auto is_callable = [&](const char* call) {
+    return connection.facts().flavour == Flavour::kMysql && !connection.Check(call);
+  };
+  report->has_outbox =
+      counts[0] != "0" || (counts[2] != "0" && is_callable("CALL assent_seal('')"));
+  report->has_inbox =
+      counts[1] != "0" || (counts[3] != "0" && is_callable("CALL assent_step('', '', '')"));
+  if (connection.lost()) return Unavailable("looking for the outbox");
   if (report->has_outbox || counts[2] == "0") return Ok();
   report->findings.push_back(
       {.name = "assent_seal",

@@ -11,6 +11,7 @@
 #include "adapters/mysql/crash/local_recovery.h"
 #include "adapters/mysql/crash/logged_endings.h"
 #include "adapters/mysql/crash/replica_watch.h"
+#include "adapters/mysql/finish/names_watch.h"
 #include "adapters/mysql/replication/succession.h"
 #include "base/ids.h"
 #include "base/mutex.h"
@@ -49,6 +50,7 @@ class FinishMemory {
   LoggedEndings logged_endings;
   LocalRecovery local_recovery;
   ReplicaWatch replica_watch;
+  NamesWatch names_watch;
 
  private:
   mutable Mutex mutex_;

@@ -114,7 +114,7 @@ Result<std::vector<PreparedBranch>> MysqlFinishSession::Recover() {
   if (!evidence.ok()) return evidence.status();
   EndTrials(std::move(listing.trials));
   memory_->local_recovery.Scan(*connection_, listing, memory_->logged_endings);
-  DeleteCommittedNames(*connection_, listing.markers);
+  memory_->names_watch.Read(DeleteCommittedNames(*connection_, listing.markers));
   KeepOurs(&listing.gids);
   NoteListing(listing.gids);
   // To finish a branch, MariaDB scans all transactions (trx_get_trx_by_xid in trx0trx.cc). That was
@@ -185,7 +185,7 @@ Status MysqlFinishSession::CheckRole(const std::string& role) {
 }
 
 std::string MysqlFinishSession::SeenFindings() const {
-  std::string seen;
+  std::string seen = memory_->names_watch.Seen();
   for (const Finding& finding : memory_->Findings()) {
     if (finding.urgent) seen += finding.name + finding.value;
   }

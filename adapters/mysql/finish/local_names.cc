@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "adapters/common/promotion.h"
+#include "adapters/common/tables.h"
 #include "adapters/common/text.h"
 #include "adapters/mysql/connection/delete_rows.h"
 #include "adapters/mysql/doctor/setup.h"
@@ -121,8 +122,8 @@ std::variant<int64_t, SqlError> ReadLatestRun(Connection& connection, uint64_t s
   return static_cast<int64_t>(ToUnsigned(std::get<std::vector<Row>>(answer).at(0)[0].value_or("")));
 }
 
-void DeleteCommittedNames(Connection& connection,
-                          const std::map<std::string, CommitMarker>& prepared) {
+std::optional<SqlError> DeleteCommittedNames(Connection& connection,
+                                             const std::map<std::string, CommitMarker>& prepared) {
   const std::string table = NamesTable(connection.options().database);
   const auto until = std::chrono::steady_clock::now() + kDeletionTimeMax;
   while (std::chrono::steady_clock::now() < until) {
@@ -131,23 +132,21 @@ void DeleteCommittedNames(Connection& connection,
                                      "SELECT name, gid, UNIX_TIMESTAMP() FROM " + table +
                                          " LIMIT " + std::to_string(kRowsDeletedAtOnce));
     const auto* rows = std::get_if<std::vector<Row>>(&answer);
-    if (rows == nullptr) return;
+    if (rows == nullptr) return std::get<SqlError>(answer);
     const std::vector<std::string> names = NamesToDelete(*rows, prepared);
-    if (names.empty()) return;
+    if (names.empty()) break;
     RunOrLose(connection, kLimitLockWaits);
     const bool failed = DeleteRows(connection, table, "name", names).has_value();
     RunOrLose(connection, kRestoreLockWaits);
-    if (failed || rows->size() < kRowsDeletedAtOnce) return;
+    if (failed || rows->size() < kRowsDeletedAtOnce) break;
   }
+  return std::nullopt;
 }
 
 std::optional<Finding> PrepareLocalNames(Connection& connection) {
   const ConnectOptions& options = connection.options();
   const std::string table = NamesTable(options.database);
-  const std::string creation =
-      "CREATE TABLE IF NOT EXISTS " + table +
-      " (name CHAR(32) CHARACTER SET ascii COLLATE ascii_bin NOT NULL PRIMARY KEY,"
-      " gid VARCHAR(200) CHARACTER SET ascii COLLATE ascii_bin NOT NULL) ENGINE=InnoDB";
+  const std::string creation = NamesTableSql(table);
   const std::string deletion = "DELETE FROM " + table + " WHERE name = gid";
   RunOrLose(connection, kLimitLockWaits);
   std::optional<SqlError> error = connection.Check(deletion);
@@ -158,7 +157,7 @@ std::optional<Finding> PrepareLocalNames(Connection& connection) {
   RunOrLose(connection, kRestoreLockWaits);
   if (!error) return std::nullopt;
   return Finding{
-      .name = "assent_names",
+      .name = kNamesFinding,
       .value = TextOf(*error),
       .remedy =
           "if applications use local-first transactions, create this table, and also grant their "

@@ -42,10 +42,12 @@ std::variant<LocalNames, SqlError> ReadLocalNames(Connection& connection,
 std::variant<int64_t, SqlError> ReadLatestRun(Connection& connection, uint64_t server_id);
 
 // Deletes the rows of committed branches for a limited time. For ReadLatestRun, it keeps the latest
-// marker of a server if its run is recent, or later than that of a `prepared` marker. Errors are
-// ignored: the rows are harmless, and the next call tries again.
-void DeleteCommittedNames(Connection& connection,
-                          const std::map<std::string, CommitMarker>& prepared);
+// marker of a server if its run is recent, or later than that of a `prepared` marker. Returns only
+// an error in reading the table: the rows are harmless, and the next call tries again.
+std::optional<SqlError> DeleteCommittedNames(Connection& connection,
+                                             const std::map<std::string, CommitMarker>& prepared);
+
+inline constexpr char kNamesFinding[] = "assent_names";
 
 // Creates the table if this user may. Returns a finding unless the agent can use it.
 std::optional<Finding> PrepareLocalNames(Connection& connection);

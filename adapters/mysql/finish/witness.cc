@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "adapters/common/tables.h"
 #include "adapters/common/xid.h"
 #include "adapters/mysql/connection/delete_rows.h"
 #include "adapters/mysql/doctor/setup.h"
@@ -18,12 +19,7 @@ std::string TableIn(const std::string& database) { return Quoted(database) + "."
 // Gids hold no character that needs escaping.
 std::string Text(const Gid& gid) { return "'" + ToString(gid) + "'"; }
 
-std::string Creation(const std::string& database) {
-  return "CREATE TABLE IF NOT EXISTS " + TableIn(database) +
-         " (gid VARCHAR(200) CHARACTER SET ascii COLLATE ascii_bin NOT NULL PRIMARY KEY,"
-         " written TIMESTAMP NOT NULL DEFAULT CURRENT_TIMESTAMP)"
-         " ENGINE=InnoDB COMMENT='Tells Assent which branches have committed'";
-}
+std::string Creation(const std::string& database) { return WitnessTableSql(TableIn(database)); }
 
 // "'assent'@'%'", in GRANT syntax.
 std::string Account(Connection& connection, const std::string& user) {

@@ -5,6 +5,7 @@
 
 #include "adapters/common/history.h"
 #include "adapters/common/remedy.h"
+#include "adapters/common/tables.h"
 #include "adapters/common/text.h"
 #include "adapters/mysql/doctor/setup.h"
 #include "adapters/mysql/finish/listing.h"
@@ -20,8 +21,7 @@ std::string MarkTable(const ConnectOptions& options) {
 }
 
 std::string MarkTableSql(const ConnectOptions& options) {
-  return "CREATE TABLE IF NOT EXISTS " + MarkTable(options) + kMarkTableDefinition +
-         " ENGINE=InnoDB";
+  return InnodbMarkTableSql(MarkTable(options));
 }
 
 // A server's own GTID proves nothing, because a restored server assigns it again.

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "adapters/common/promotion.h"
+#include "adapters/common/tables.h"
 #include "adapters/common/witness.h"
 #include "base/random.h"
 
@@ -115,13 +116,11 @@ Result<std::string> IdentityReader::FromTable(Connection& connection) {
   if (error != nullptr || std::get<std::vector<Row>>(read).empty()) {
     // Several agents may do this concurrently. The primary key admits only one UUID, which all of
     // them then read.
-    for (const std::string& sql :
-         {"CREATE TABLE IF NOT EXISTS " + table +
-              " (one TINYINT NOT NULL PRIMARY KEY, id CHAR(36) CHARACTER SET ascii NOT NULL)"
-              " ENGINE=InnoDB COMMENT='Names this data for Assent; do not change or copy'",
-          "INSERT IGNORE INTO " + table + " VALUES (1, '" + RandomUuid() + "')"}) {
-      if (auto failed = connection.Run(sql)) return NoIdentity(options_, *failed);
-    }
+    auto refused = error == nullptr ? std::nullopt : connection.Run(IdentityTableSql(table));
+    if (!refused)
+      refused =
+          connection.Run("INSERT IGNORE INTO " + table + " VALUES (1, '" + RandomUuid() + "')");
+    if (refused) return NoIdentity(options_, *refused);
     read = connection.Query(select);
     if (auto* failed = std::get_if<SqlError>(&read)) return NoIdentity(options_, *failed);
   }

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "adapters/common/commit_order.h"
+#include "adapters/common/tables.h"
 #include "adapters/postgres/doctor/setup.h"
 #include "base/concat.h"
 #include "base/mutant.h"
@@ -95,11 +96,8 @@ Result<bool> PostgresOrderGuard::IsInstalled() {
 }
 
 Status PostgresOrderGuard::Install() {
-  const std::string sql = Concat(
-      {"CREATE SCHEMA IF NOT EXISTS assent_guard; CREATE UNLOGGED TABLE IF NOT EXISTS ",
-       kPostgresOrderTable, " (assent_needs_serializable bool NOT NULL, ", kGuardMissing,
-       " bool NOT NULL); GRANT USAGE ON SCHEMA assent_guard TO PUBLIC; GRANT SELECT, INSERT ON ",
-       kPostgresOrderTable, " TO PUBLIC"});
+  std::string sql;
+  for (const std::string& one : PostgresOrderTableSql()) sql += (sql.empty() ? "" : "; ") + one;
   Status status = Run(sql).status();
   if (status.ok()) return status;
   // IF NOT EXISTS fails with a unique violation if another agent creates the object concurrently.
@@ -111,7 +109,7 @@ Status PostgresOrderGuard::Install() {
 }
 
 // A restart or a failover keeps prepared branches, but loses their conflicts with the guard.
-Status PostgresOrderGuard::AwaitRecovered() {
+Status PostgresOrderGuard::CheckRecovered() {
   const auto found = Run(Concat(
       {"SELECT run, (SELECT count(*) FROM pg_locks WHERE locktype = 'advisory' AND pid IS NULL"
        " AND database = (SELECT oid FROM pg_database WHERE datname = current_database()) AND "
@@ -124,7 +122,7 @@ Status PostgresOrderGuard::AwaitRecovered() {
   if (found->Number(0, 1) > 0 && !MutantOn(Mutant::kGuardIgnoresRestart)) {
     return Unavailable(
         "serializable branches from before its restart are still prepared; see assentctl in-doubt "
-        "list");
+        "list or, on a copy of a database, the branches of other clusters in assentctl doctor");
   }
   run_ = found->Text(0, 0);
   database_ = found->Text(0, 2);
@@ -139,7 +137,7 @@ Status PostgresOrderGuard::Renew() {
         Run("SET jit = off; SELECT set_config(name, '5s', false) FROM pg_settings WHERE name = "
             "'idle_session_timeout'");
     if (!limited.ok()) return limited.status();
-    if (Status recovered = AwaitRecovered(); !recovered.ok()) return recovered;
+    if (Status recovered = CheckRecovered(); !recovered.ok()) return recovered;
   }
   const MonotonicTime now = SystemClock().Now();
   const Duration age = std::min<Duration>(now - replaced_at_, kGuardPeriodMax);

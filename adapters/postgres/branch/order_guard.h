@@ -27,11 +27,11 @@ class PostgresOrderGuard final : public OrderGuard {
 
   Result<bool> IsInstalled() override;
   Status Install() override;
+  Status CheckRecovered() override;
   Status Renew() override;
 
  private:
   Result<PgResult> Run(const std::string& sql);
-  Status AwaitRecovered();
   Status Replace();
   void CloseAllBut(size_t newest);
 

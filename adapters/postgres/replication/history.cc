@@ -4,6 +4,7 @@
 
 #include "adapters/common/history.h"
 #include "adapters/common/remedy.h"
+#include "adapters/common/tables.h"
 #include "adapters/common/text.h"
 
 namespace assent::adapters::postgres {
@@ -11,17 +12,8 @@ namespace {
 
 using history::Presence;
 
-constexpr char kMarkTable[] = "assent_history.marks";
 constexpr char kMarkSettings[] =
     "SET TRANSACTION ISOLATION LEVEL READ COMMITTED; SET LOCAL lock_timeout = '1s'; ";
-
-// Every role may read the table, so that pg_dump keeps working.
-std::vector<std::string> MarkTableSql() {
-  return {"CREATE SCHEMA IF NOT EXISTS assent_history",
-          std::string("CREATE TABLE IF NOT EXISTS ") + kMarkTable + kMarkTableDefinition,
-          "GRANT USAGE ON SCHEMA assent_history TO PUBLIC",
-          std::string("GRANT SELECT ON ") + kMarkTable + " TO PUBLIC"};
-}
 
 // Whether the server's timeline forked at or after `position`. Only the next timeline is known to
 // have forked from that of the position.
@@ -77,7 +69,7 @@ Result<history::Report> HistoryCheck::Run(const history::Query& query, const Ser
   if (!report.table_problem.empty() || !MayWriteMark(query, report)) return report;
   connection_.ForgetReports();
   const auto written =
-      connection_.Run(kMarkSettings + WriteMarkSql(kMarkTable, MarkKey(resource_, query),
+      connection_.Run(kMarkSettings + WriteMarkSql(kPostgresMarkTable, MarkKey(resource_, query),
                                                    *report.row, *query.write));
   // The coordinators must not log a mark that the synchronous standby may lack: after a lossless
   // failover, the new primary must have every logged mark.
@@ -112,9 +104,10 @@ Status HistoryCheck::ReadRow(const history::Query& query, history::Report* repor
   const auto& table = std::get<PgResult>(looked);
   const bool exists = table.IsTrue(0, kExists);
   if (!table.IsTrue(0, kReadable) || !table.IsTrue(0, kWritable)) {
-    report->table_problem = std::string(kMarkTable) + (exists ? " is not writable" : " is missing");
-    std::vector<std::string> sql = MarkTableSql();
-    sql.push_back(std::string("GRANT INSERT, UPDATE ON ") + kMarkTable + " TO " +
+    report->table_problem =
+        std::string(kPostgresMarkTable) + (exists ? " is not writable" : " is missing");
+    std::vector<std::string> sql = PostgresMarkTableSql();
+    sql.push_back(std::string("GRANT INSERT, UPDATE ON ") + kPostgresMarkTable + " TO " +
                   std::string(table.Text(0, kUser)));
     // A subscriber stops at a change to a table that it lacks.
     const bool published = table.IsTrue(0, kPublished);
@@ -126,8 +119,9 @@ Status HistoryCheck::ReadRow(const history::Query& query, history::Report* repor
   }
   if (!exists) report->row.emplace();
   if (!table.IsTrue(0, kReadable)) return Ok();
-  const auto read = connection_.Run(std::string("SELECT ") + kMarkColumns + " FROM " + kMarkTable +
-                                    " WHERE name = " + MarkKey(resource_, query));
+  const auto read =
+      connection_.Run(std::string("SELECT ") + kMarkColumns + " FROM " + kPostgresMarkTable +
+                      " WHERE name = " + MarkKey(resource_, query));
   if (const auto* failure = std::get_if<Failure>(&read)) return Unavailable(failure->Text());
   const auto& row = std::get<PgResult>(read);
   report->row = row.rows() == 0 ? history::Mark{}
@@ -139,7 +133,7 @@ Status HistoryCheck::ReadRow(const history::Query& query, history::Report* repor
 Status HistoryCheck::CreateTable() {
   std::string sql = kMarkSettings;
   // CREATE SCHEMA IF NOT EXISTS needs its privilege even if the schema exists.
-  const std::vector<std::string> statements = MarkTableSql();
+  const std::vector<std::string> statements = PostgresMarkTableSql();
   for (size_t i = has_schema_ ? 1 : 0; i < statements.size(); ++i) sql += statements[i] + "; ";
   const auto created = connection_.Run(sql);
   const auto* failure = std::get_if<Failure>(&created);

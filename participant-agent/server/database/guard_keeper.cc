@@ -31,6 +31,10 @@ std::optional<checkup::Check> CheckOrderGuard(adapters::ResourceManager& manager
     return checkup::Check{checkup::Level::kAdvice, "serializable",
                           "transactions of this level are refused", installed.status().message()};
   }
+  if (const Status recovered = *installed ? (*guard)->CheckRecovered() : Ok(); !recovered.ok()) {
+    return checkup::Check{checkup::Level::kProblem, "serializable",
+                          "transactions of this level are refused", recovered.message()};
+  }
   return checkup::Check{
       .name = "serializable",
       .found = *installed
