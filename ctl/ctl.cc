@@ -73,6 +73,7 @@ int RunCommand(const std::string& command, const Arguments& arguments, const Io&
   if (command.starts_with("policy "))
     return RunPolicy(command, arguments.policy, arguments.connection, io);
   if (command == "outbox schema") return PrintSchema(arguments.outbox, io);
+  if (command == "resource script") return PrintScript(arguments.resource, io);
   if (command == "backup") return RunBackup(arguments.backup, arguments.connection, io);
   Result<Connection> connection = Connection::Make(arguments.connection);
   if (!connection.ok()) return io.Fail(connection.status());

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <vector>
 
+#include "adapters/common/kinds.h"
 #include "base/visible.h"
 #include "ctl/health/doctor_command.h"
 #include "ctl/output/json_text.h"
@@ -81,6 +82,15 @@ void DescribeResource(OptionSet& program, ResourceArguments& arguments) {
   init.Add("agent_user", &arguments.agent_user,
            "With --print: add the grants for this database user of the agents")
       .ExternalName();
+  OptionSet& script = resource.AddCommand(
+      "script", "Print the SQL that installs the tables and roles; needs no coordinator");
+  script.AddArgument("kind", &arguments.script.kind, "Database type").OneOf(adapters::KindNames());
+  script.Add("outbox", &arguments.script.outbox, "Also install the outbox and assent_publish");
+  script.Add("inbox", &arguments.script.inbox, "Also install the inbox and assent_step");
+  script.Add("roles", &arguments.script.roles,
+             "Prefix of the roles' names; default assent_RESOURCE");
+  script.Add("server_privileges", &arguments.script.server_privileges,
+             "MariaDB and MySQL: also grant the agent's privileges beyond the database");
   OptionSet& accept =
       resource.AddCommand("accept", "Let a refused server replace the resource's data");
   accept.Add("agent", &arguments.agent, "The agent of that server, if several are refused");
@@ -88,10 +98,20 @@ void DescribeResource(OptionSet& program, ResourceArguments& arguments) {
       "torn", "List the committed transactions that the database may have lost");
   OptionSet& clear =
       resource.AddCommand("clear", "Clear the finding of lost commits, and its list");
-  for (OptionSet* command : {&remove, &init, &accept, &torn, &clear})
+  for (OptionSet* command : {&remove, &init, &script, &accept, &torn, &clear})
     command->AddArgument("resource", &arguments.resource, "Resource name");
   for (OptionSet* command : {&remove, &confirm, &init, &accept, &clear})
     AddReason(*command, &arguments.reason);
+}
+
+int PrintScript(const ResourceArguments& arguments, const Io& io) {
+  if (Status named = CheckResource(arguments.resource); !named.ok()) return io.Fail(named);
+  Installation installation = arguments.script;
+  if (installation.roles.empty()) installation.roles = "assent_" + arguments.resource;
+  const Result<std::string> sql = InstallationScript(installation);
+  if (!sql.ok()) return io.Fail(sql.status());
+  io.out << (io.json ? Dump({{"sql", *sql}}) : *sql);
+  return kExitOk;
 }
 
 int RunResource(std::string_view command, const ResourceArguments& arguments,

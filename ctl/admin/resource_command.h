@@ -4,6 +4,7 @@
 #include <string>
 #include <string_view>
 
+#include "ctl/admin/installation_script.h"
 #include "ctl/command.h"
 #include "ctl/connection.h"
 #include "ctl/transactions/outbox_command.h"
@@ -16,11 +17,13 @@ struct ResourceArguments {
   bool force = false;
   SchemaParts parts;
   bool print = false;
+  Installation script;
   std::string agent_user;
   std::string reason;
 };
 
 void DescribeResource(OptionSet& program, ResourceArguments& arguments);
+int PrintScript(const ResourceArguments& arguments, const Io& io);
 int RunResource(std::string_view command, const ResourceArguments& arguments,
                 Connection& connection, const Io& io);
 

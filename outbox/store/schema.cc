@@ -40,8 +40,7 @@ std::string Delimited(std::string_view name, char quote) {
   return quoted + quote;
 }
 
-std::vector<std::string> PostgresGrants(Part part, const std::string& user) {
-  const std::string to = " TO " + Delimited(user, '"');
+std::vector<std::string> PostgresGrants(Part part, const std::string& to) {
   if (part == Part::kInbox) {
     // FOR UPDATE needs the UPDATE privilege.
     return {"GRANT SELECT, UPDATE, DELETE ON assent_messages.inbox" + to,
@@ -58,10 +57,13 @@ std::vector<std::string> PostgresGrants(Part part, const std::string& user) {
 }
 
 // `user` is a name, which stands for name@%, or name@host as CURRENT_USER() returns it.
-std::vector<std::string> MysqlGrants(Part part, const std::string& user) {
+std::string MysqlAccount(const std::string& user) {
   const size_t at = user.rfind('@');
-  const std::string to = " TO " + Delimited(user.substr(0, at), '`') + "@" +
-                         Delimited(at == std::string::npos ? "%" : user.substr(at + 1), '`');
+  return Delimited(user.substr(0, at), '`') + "@" +
+         Delimited(at == std::string::npos ? "%" : user.substr(at + 1), '`');
+}
+
+std::vector<std::string> MysqlGrants(Part part, const std::string& to) {
   if (part == Part::kInbox) {
     return {"GRANT SELECT, UPDATE, DELETE ON assent_inbox" + to,
             "GRANT EXECUTE ON PROCEDURE assent_step" + to};
@@ -99,7 +101,12 @@ std::string SchemaScript(std::string_view kind, Part part) {
 }
 
 std::vector<std::string> AgentGrants(std::string_view kind, Part part, const std::string& user) {
-  return IsPostgres(kind) ? PostgresGrants(part, user) : MysqlGrants(part, user);
+  return AgentRoleGrants(kind, part, IsPostgres(kind) ? Delimited(user, '"') : MysqlAccount(user));
+}
+
+std::vector<std::string> AgentRoleGrants(std::string_view kind, Part part,
+                                         const std::string& role) {
+  return (IsPostgres(kind) ? PostgresGrants : MysqlGrants)(part, " TO " + role);
 }
 
 }  // namespace assent::outbox

@@ -19,4 +19,7 @@ std::string SchemaScript(std::string_view kind, Part part);
 // The privileges that an agent's user needs if another user has installed the part.
 std::vector<std::string> AgentGrants(std::string_view kind, Part part, const std::string& user);
 
+// The same for a role, whose name needs no quotes.
+std::vector<std::string> AgentRoleGrants(std::string_view kind, Part part, const std::string& role);
+
 }  // namespace assent::outbox
