@@ -192,6 +192,7 @@ class Resumed(ResumedTest):
 
     def test_isolation_level_of_the_connection_applies(self) -> None:
         driver = connections["default"].Database
+        level_query = "SELECT /*!50720 @@transaction_isolation */ /*M! @@tx_isolation */"
         level = driver.IsolationLevel.SERIALIZABLE if driver.__name__ == "psycopg" else 3
         for alias, value in zip(ALIASES, (level, "serializable")):
             self.enterContext(mock.patch.dict(settings.DATABASES[alias]["OPTIONS"],
@@ -199,7 +200,7 @@ class Resumed(ResumedTest):
         with self.client.transaction() as tx:
             for _ in range(2):
                 self.assertEqual(post(tx, sql("SHOW transaction_isolation"))[1], "['serializable']")
-                self.assertIn("SERIALIZABLE", post(tx, sql("SELECT @@tx_isolation", "stock"))[1])
+                self.assertIn("SERIALIZABLE", post(tx, sql(level_query, "stock"))[1])
 
     def test_isolation_of_the_service_needs_a_serializable_caller(self) -> None:
         def check(work: Work) -> None:
