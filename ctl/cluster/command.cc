@@ -152,8 +152,14 @@ std::string UpdateText(const std::vector<Change>& changes, const Arguments& argu
       })) {
     text += "assentctl policy apply " + ShellWord(root / "policy.toml") + "\n";
   }
-  for (const std::string& host : ChangedIn(changes, "hosts"))
+  for (const std::string& host : ChangedIn(changes, "hosts")) {
     text += Concat({ShellWord(root / HostFolder(host) / "install"), " root@", host, "\n"});
+    if (std::ranges::any_of(changes, [&](const Change& one) {
+          return one.needs_restart && one.path.starts_with(HostFolder(host) + "/");
+        })) {
+      text += "ssh root@" + host + " systemctl restart assent-agent\n";
+    }
+  }
   for (const std::string& name : ChangedIn(changes, "callers"))
     text += Concat({"# Give ", name, " the files of ", ShellWord(root / CallerFolder(name)), "\n"});
   return text;

@@ -31,9 +31,11 @@ check_host() {
 
 # The files that were changed only on the host, and stay as they are.
 declare -A kept=()
+# The files that may have been changed on both sides.
+conflicts=()
 
 compare_files() {
-  local file target conflicts=()
+  local file target
   for file in "$1.toml" "$1"/*; do
     target=/etc/assent/$file
     if [[ ! -e $target ]] || cmp -s "$file" "$target" || was_installed "$1" "$file" "$target"; then continue; fi
@@ -45,8 +47,6 @@ compare_files() {
       conflicts+=("$target")
     fi
   done
-  [[ -n $replace || ${#conflicts[@]} == 0 ]] || fail "${conflicts[*]} has other content, and may have been changed on" \
-    "this host; copy any such change into this folder, and repeat with --replace"
 }
 
 # copy_files PROGRAM DIRECTORY. A running server never reads part of a file.
@@ -73,10 +73,10 @@ check_config() (
   run_server "$1" "$copy" --check-config
 )
 
-has_log() { [[ -e $(sed -nE "s/^\s*data_dir\s*=\s*[\"']([^\"']*).*/\1/p" assentd.toml)/node ]]; }
+has_log() { [[ -e $(sed -nE "s/^\s*data_dir\s*=\s*[\"']([^\"']*).*/\1/p" "${kept[assentd.toml]:+/etc/assent/}assentd.toml")/node ]]; }
 
 install_here() {
-  local program programs=() is_new=''
+  local file program programs=() is_new=''
   ((EUID == 0)) || fail "run it as root"
   for program in assentd assent-agent; do
     [[ -e $program.toml ]] || continue
@@ -85,12 +85,15 @@ install_here() {
     check_config "$program"
     programs+=("$program")
   done
+  [[ -n $replace || ${#conflicts[@]} == 0 ]] || fail "${conflicts[*]} has other content, and may have been changed on" \
+    "this host; copy any such change into this folder, and repeat with --replace"
   if [[ -e assentd.toml ]] && ! has_log; then
     # A node that lost its log has forgotten its votes, and could elect a leader that lacks decisions.
-    [[ -e bootstrap ]] || fail "this coordinator was bootstrapped before, and its data is missing;" \
+    [[ -e bootstrap && ! -e /etc/assent/assentd/started ]] || fail "this coordinator was bootstrapped before, and its data is missing;" \
       "replace it with a new node_id, as in docs/operations/cluster.md"
     is_new=yes
   fi
+  for file in "${conflicts[@]}"; do cp -p --backup=numbered "$file" "$file.old"; done
   for program in "${programs[@]}"; do copy_files "$program" /etc/assent; done
   [[ -z $is_new ]] || run_server assentd /etc/assent --bootstrap
 }
@@ -110,6 +113,7 @@ install_and_start() {
 # The servers read new certificates and passwords by themselves.
 start_here() {
   local program
+  [[ ! -e assentd.toml ]] || touch /etc/assent/assentd/started  # A copy of this folder may still permit a bootstrap.
   for program in assentd assent-agent; do [[ ! -e $program.toml ]] || systemctl enable --now "$program"; done
   [[ ! -e assent-agent.toml ]] || systemctl reload assent-agent
 }

@@ -71,10 +71,10 @@ Result<Merged> MergeAgent(const TomlDocument& wanted, TomlDocument* config) {
       continue;
     }
     for (const auto& [key, value] : table.items()) {
-      if (Member(tables[index], key) == value) continue;
-      merged.changed.push_back(
-          Concat({"set ", key, " of resource ", name,
-                  "; restart the agent if more than the password has changed"}));
+      const json before = Member(tables[index], key);
+      if (before == value || (key == "password_file" && !before.is_null())) continue;
+      merged.needs_restart = merged.needs_restart || key != "password_file";
+      merged.changed.push_back(Concat({"set ", key, " of resource ", name}));
       if (Status set = config->Set({"resource", std::to_string(index)}, key, value); !set.ok())
         return set;
     }

@@ -14,6 +14,7 @@ namespace assent::ctl::cluster {
 struct Merged {
   std::vector<std::string> changed;
   std::vector<std::string> kept;
+  bool needs_restart = false;  // Of an agent.
 };
 
 // `wanted` is the file as `cluster init` would write it.

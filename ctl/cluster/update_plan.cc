@@ -108,7 +108,8 @@ class UpdatePlanner {
       changes_.push_back({.action = "change",
                           .path = path,
                           .details = std::move(merged.changed),
-                          .writes = {{path, document.text()}}});
+                          .writes = {{path, document.text()}},
+                          .needs_restart = merged.needs_restart});
     }
     if (!merged.kept.empty())
       changes_.push_back({.action = "keep", .path = path, .details = std::move(merged.kept)});

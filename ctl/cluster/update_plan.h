@@ -24,6 +24,7 @@ struct Change {
   std::vector<std::string> details{};
   std::optional<certs::Request> certificate{};
   std::vector<Write> writes{};
+  bool needs_restart = false;  // Of the agent whose configuration this is.
 };
 
 // Only reads `root`. After any prefix of the changes has been applied, a new plan has the rest.

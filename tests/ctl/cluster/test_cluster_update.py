@@ -97,6 +97,11 @@ class ClusterUpdate(Case):
         self.assertIn('["pay_*","billing"]  # Reviewed.', (self.out / "policy.toml").read_text())
         self.assertEqual(self.read("policy.toml")["service"]["legacy"], {})
 
+    def test_only_a_changed_url_asks_for_a_restart(self):
+        self.assertNotIn("restart", self.update(EXTENDED, "--apply"))
+        self.assertIn("\nssh root@db.example systemctl restart assent-agent\n",
+                      self.update(EXTENDED.replace("assent:s3cret", "other:s3cret"), "--apply"))
+
     def test_a_grant_is_added_to_a_section_and_withdrawn(self):
         self.changed_by(INVENTORY + '[[service]]\nname = "audit"\n')
         self.changed_by(INVENTORY + '[[service]]\nname = "audit"\nread = ["stock"]\nlocks = ["ü"]')
