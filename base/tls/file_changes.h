@@ -16,6 +16,8 @@ class FileChanges {
 
   // True at the first call, and after a change. It checks the files at most once a second.
   bool Changed();
+  // The next check reports a change, as after an error in reading the files.
+  void Repeat() { marks_ = "?"; }
 
  private:
   const TlsFiles files_;

@@ -204,7 +204,7 @@ class MysqlGuard final : public SessionGuard {
     }
     if (misuse_) return misuse_;
     CheckRawConnection();
-    if (!lost_ && calls_.WereCrossed([this] { return ReadRollbackCount(); }))
+    if (!failure_ && calls_.WereCrossed([this] { return ReadRollbackCount(); }))
       return misuse_ = RollbackAcrossCallError();
     if (!failure_ && nested_ && nested_work_) {
       return MisuseError(

@@ -28,7 +28,8 @@ class Credentials::Files {
 
   Loaded Current() EXCLUDES(mutex_) {
     MutexLock lock(mutex_);
-    if (const Status loaded = empty() ? Ok() : LoadIfChanged(); !loaded.ok()) {
+    const Status loaded = empty() ? Ok() : LoadIfChanged();
+    if (!loaded.ok() && std::exchange(logged_, loaded.message()) != loaded.message()) {
       std::fprintf(stderr, "libassent: the previous certificate remains in use: %s\n",
                    loaded.message().c_str());
     }
@@ -39,7 +40,11 @@ class Credentials::Files {
   Status LoadIfChanged() REQUIRES(mutex_) {
     if (!changes_.Changed()) return Ok();
     auto grpc = rpc::ChannelCredentials(paths_);
-    if (!grpc.ok()) return grpc.status();
+    if (!grpc.ok()) {
+      changes_.Repeat();
+      return grpc.status();
+    }
+    logged_.clear();
     loaded_ = {.grpc = *std::move(grpc), .direct = nullptr};
     if (empty()) return Ok();
     const std::shared_ptr<SSL_CTX> context(SSL_CTX_new(TLS_method()), SSL_CTX_free);
@@ -53,6 +58,7 @@ class Credentials::Files {
   Mutex mutex_;
   tls::FileChanges changes_ GUARDED_BY(mutex_){paths_};
   Loaded loaded_ GUARDED_BY(mutex_);
+  std::string logged_ GUARDED_BY(mutex_);  // The error since the last successful load.
 };
 
 Result<Credentials> Credentials::Make(const TlsOptions& tls) {
