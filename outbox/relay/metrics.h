@@ -1,6 +1,7 @@
 // The metrics of an agent's outboxes.
 #pragma once
 
+#include <atomic>
 #include <map>
 #include <set>
 #include <string>
@@ -20,6 +21,7 @@ struct DestinationMetrics {
   metrics::Counter delivered;
   metrics::Counter rejected;
   metrics::Counter unavailable;
+  std::atomic<bool> drained = false;  // The last survey has found no message. Not exposed.
 };
 
 // Thread-safe.

@@ -71,6 +71,7 @@ std::string Upkeep::Survey() {
     if (!backlogs.ok()) continue;
     const auto own =
         std::ranges::find(*backlogs, delivery->registration().name, &Backlog::destination);
+    metrics.drained = own == backlogs->end() || own->messages == 0;
     if (own == backlogs->end()) {
       registered_ = false;  // As after a restore of the database.
       continue;

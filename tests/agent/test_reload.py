@@ -53,7 +53,7 @@ class Reload(unittest.TestCase):
         try:
             begun = self.bed.begin("shop", branches=[{"resource": "added"}])
         except Refused as error:
-            return "is being removed" in error.message
+            return "was removed" in error.message
         self.bed.node.call("shop", "Rollback", gtrid=begun.gtrid)
         return False
 
@@ -137,6 +137,18 @@ class Reload(unittest.TestCase):
         self.assertIn("added", self.served())
         self.bed.node.call("shop", "Rollback", gtrid=begun.gtrid)
         wait_until("it is removed", lambda: self.served() == {"bank_pg"})
+        self.assertTrue(self.refuses_branches())
+
+    def test_a_removal_that_waits_can_be_undone(self):
+        self.start(GRANTED)
+        self.add()
+        with self.client.transaction(timeout=HANG_TIMEOUT) as tx:
+            tx.execute("added", insert(unique()))
+            self.configure()
+            wait_until("new branches are refused", self.refuses_branches)
+            self.add()
+            self.assertEqual(self.commit("added"), ["bank_my"])
+        self.assertEqual(self.agent.logged("resource_removed"), 0)
 
     def test_a_resource_moves_to_another_agent_under_load(self):
         self.start({**GRANTED, "agent.agent-my": {"resources": ["bank_my", "added"]}})

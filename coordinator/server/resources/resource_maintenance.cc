@@ -142,7 +142,8 @@ DrainAnswer ResourceMaintenance::LeftAt(const std::string& agent) {
 bool ResourceMaintenance::Releases(const AgentRegistry::Link& link,
                                    const std::string& resource) const {
   if (!node_.Ready() || !link.Leaves(resource)) return false;
-  const bool is_last = link.Announces(resource) && !node_.agents().HasStayingAgent(resource);
+  const bool is_last = std::ranges::count(link.hello.configured, resource) > 0 &&
+                       !node_.agents().HasStayingAgent(resource);
   const auto needs_it = [&](const std::vector<BranchHolder>& holders, const Bqual& bqual) {
     if (bqual.resource != resource) return false;
     return is_last ||

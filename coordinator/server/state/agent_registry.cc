@@ -229,6 +229,12 @@ void AgentRegistry::Route(const std::string& resource) {
     const auto leaves = [&](LinkId one) { return links_.at(one).Leaves(resource); };
     serving.insert(leaves(id) ? serving.end() : std::ranges::find_if(serving, leaves), id);
   }
+  const auto is_leaving = [&](LinkId id) { return links_.at(id).Leaves(resource); };
+  if (HasStayingAgent(resource)) {
+    left_.erase(resource);
+  } else if (std::ranges::any_of(AnnouncingLinks(resource), is_leaving)) {
+    left_.insert(resource);
+  }
   if (AnnouncingLinks(resource).empty()) announcing_.erase(resource);
 }
 

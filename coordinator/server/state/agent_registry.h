@@ -121,6 +121,8 @@ class AgentRegistry {
   }
   // Whether an agent serves the resource, and is not about to remove it.
   bool HasStayingAgent(const std::string& resource) const;
+  // Whether its last agent is removing the resource, or has done so.
+  bool IsAbandoned(const std::string& resource) const { return left_.contains(resource); }
   bool IsDrained(const Link& link, MonotonicTime now) const {
     return IsDrained(link.hello.incarnation, now);
   }
@@ -147,6 +149,7 @@ class AgentRegistry {
   ResourceCatalog unrecorded_;
   std::map<std::string, std::set<std::string>> ever_serving_;
   std::map<std::string, std::string> served_by_;  // The last agent of each known resource.
+  std::set<std::string> left_;                    // By an agent, and served by no other since.
   std::map<uint64_t, MonotonicTime> drained_;     // By the agent's incarnation.
 };
 

@@ -166,9 +166,8 @@ std::optional<Refusal> WhyNotNewBranch(const Node& node, const std::string& reso
   }
   if (auto refusal = link == nullptr ? std::nullopt : WhyUnsealed(node, *link, resource))
     return refusal;
-  if (link != nullptr ? link->Leaves(resource)
-                      : !announcing.empty() && !node.agents().HasStayingAgent(resource)) {
-    return Refusal{ResourceExhausted("resource " + resource + " is being removed from its agent"),
+  if (node.agents().IsAbandoned(resource) || (link != nullptr && link->Leaves(resource))) {
+    return Refusal{ResourceExhausted("resource " + resource + " was removed from its agent"),
                    Reason::kLimit, kPausedRetryMs};
   }
   if (link != nullptr && node.agents().IsDrained(*link, node.now())) {

@@ -43,8 +43,12 @@ class Resource {
   // The policy does not grant the resource to this agent.
   void SetWithheld(bool withheld);
   bool withheld() const { return withheld_; }
-  // The configuration no longer has the resource. If it returns, it is started anew.
-  void SetLeaving() { leaving_ = true; }
+  // `now` is the resource with this name in a reloaded configuration, if any. Once that has been
+  // another database, this one leaves for good.
+  void Configure(const ResourceOptions* now) {
+    replaced_ = replaced_ || (now != nullptr && !AreEqualButForPassword(*now, options_));
+    leaving_ = replaced_ || now == nullptr;
+  }
   bool leaving() const { return leaving_; }
   const std::optional<adapters::ProbeReport>& report() const { return report_; }
   bool accepted() const { return report_.has_value() && refusal_.empty(); }
@@ -101,6 +105,7 @@ class Resource {
   bool has_history_ = false;
   bool withheld_ = false;
   bool leaving_ = false;
+  bool replaced_ = false;
   std::string problem_;
   size_t open_ = 0;      // Branches that are open, preparing or rolling back.
   size_t prepared_ = 0;  // Branches that are prepared or finishing.

@@ -23,6 +23,7 @@ void ResourceChanges::On(ResourcesConfigured& event) {
   const std::vector<std::string> names = resources_.Names();
   const std::vector<std::string> leaving = resources_.Leaving();
   resources_.Configure(std::move(event.resources));
+  std::erase_if(removals_, [&](const auto& one) { return !resources_.At(one.first).leaving(); });
   if (resources_.started()) Start();
   if (resources_.started() ? resources_.Leaving() != leaving : resources_.Names() != names)
     coordinators_.DeferHello(clock_.Now());
@@ -81,6 +82,11 @@ std::string ResourceChanges::WhyNeeded(Resource& resource, MonotonicTime now) {
   const bool lists = !resource.withheld() && resource.Outage().empty();
   if (lists && resource.scan().left_count() > 0 && now < removal.released_at + kOrphanWait)
     return "its database lists prepared branches";
+  const Outbox* outbox = resource.database().outbox();
+  if (resources_.HasServices(resource.name()) ||
+      (lists && outbox != nullptr && outbox->OwesServices())) {
+    return "its services have not received their last confirms and cancels";
+  }
   return "";
 }
 

@@ -14,7 +14,8 @@ void Resources::Configure(std::vector<ResourceOptions> configured) {
   }
   for (const ResourceOptions& options : configured_) metrics_.Add(options.name);
   for (auto& [name, resource] : resources_) {
-    if (!IsConfigured(name)) resource.SetLeaving();
+    const auto now = std::ranges::find(configured_, name, &ResourceOptions::name);
+    resource.Configure(now == configured_.end() ? nullptr : &*now);
   }
 }
 
@@ -33,7 +34,7 @@ bool Resources::Start() {
 
 std::unique_ptr<Database> Resources::Remove(const std::string& name) {
   const auto removed = resources_.extract(name);
-  closing_.insert(removed.key());
+  closing_[removed.key()] = removed.mapped().options().service_of;
   return removed.mapped().TakeDatabase();
 }
 
@@ -61,6 +62,12 @@ std::vector<std::string> Resources::Leaving() const {
     if (resource.leaving()) names.push_back(name);
   }
   return names;
+}
+
+bool Resources::HasServices(const std::string& name) const {
+  return std::ranges::any_of(closing_, [&](const auto& one) { return one.second == name; }) ||
+         std::ranges::any_of(
+             resources_, [&](const auto& one) { return one.second.options().service_of == name; });
 }
 
 void Resources::Stop() {

@@ -3,7 +3,6 @@
 
 #include <functional>
 #include <map>
-#include <set>
 
 #include "participant-agent/core/session_shares.h"
 #include "participant-agent/server/driver/resource.h"
@@ -43,6 +42,8 @@ class Resources {
   // The configured and the leaving resources.
   std::vector<std::string> Names() const;
   std::vector<std::string> Leaving() const;
+  // Whether a service may still record tries in this resource.
+  bool HasServices(const std::string& name) const;
   std::vector<link::ServedResource> Served() const;
   void PublishGauges();
 
@@ -72,7 +73,7 @@ class Resources {
   SessionShares shares_;
   std::vector<ResourceOptions> configured_;
   std::map<std::string, Resource> resources_;
-  std::set<std::string> closing_;
+  std::map<std::string, std::string> closing_;  // ResourceOptions::service_of, by name.
   bool started_ = false;
   bool check_histories_ = false;
 };

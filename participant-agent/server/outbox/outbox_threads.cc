@@ -64,6 +64,12 @@ void OutboxThreads::Stop() {
   for (const auto& delivery : deliveries_) delivery->Stop();
 }
 
+bool OutboxThreads::OwesServices() const {
+  return std::ranges::any_of(deliveries_, [](const auto& delivery) {
+    return delivery->registration().service && !delivery->metrics().drained;
+  });
+}
+
 void OutboxThreads::Probed(const adapters::ProbeReport& report) {
   has_inbox_ = report.has_inbox;
   const bool changed = has_outbox_.exchange(report.has_outbox) != report.has_outbox;
@@ -110,7 +116,10 @@ std::string OutboxThreads::Tend() {
 std::string OutboxThreads::TendOutbox(MonotonicTime now) {
   if (!has_outbox_) {
     if (!probe_at_) probe_at_ = now + kSchemaSearchInterval;
-    for (const auto& delivery : deliveries_) delivery->metrics().up.Set(0);
+    for (const auto& delivery : deliveries_) {
+      delivery->metrics().up.Set(0);
+      delivery->metrics().drained = true;
+    }
     return "destinations are configured, but the agent finds no outbox in the database: run "
            "`assentctl resource init " +
            database_.resource + " --outbox`";

@@ -31,6 +31,7 @@ class OutboxThreads final : public Outbox {
     leaders_.Take(answer, group, groups);
   }
   void Run(CoordinatorLink* from, const link::OutboxCommand& command) override;
+  bool OwesServices() const override;
   void Stop() override;
 
  private:

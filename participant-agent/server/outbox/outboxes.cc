@@ -29,17 +29,16 @@ bool Outboxes::IsNeeded(const Receiver& service, const Options& options) {
   const std::string& resource = service.options.resource;
   const std::string& name = service.options.settings.name;
   MutexLock lock(mutex_);
-  if (open_services_.contains(name)) return true;
+  if (open_services_.contains(name) && open_services_.at(name) == resource) return true;
   if (std::ranges::count(options.resources, resource, &ResourceOptions::name) == 0) return false;
-  const outbox::DestinationMetrics& backlog = metrics_.Of(resource, name);
-  return backlog.up.value() == 0 || backlog.messages.value() > 0;
+  return !metrics_.Of(resource, name).drained;
 }
 
 void Outboxes::Closed(const std::string& resource) {
   MutexLock lock(mutex_);
   // Only a later survey of the backlog includes the service's last try.
   if (const auto service = open_services_.extract(resource))
-    metrics_.Of(service.mapped(), resource).up.Set(0);
+    metrics_.Of(service.mapped(), resource).drained = false;
 }
 
 std::unique_ptr<adapters::ResourceManager> Outboxes::Extend(

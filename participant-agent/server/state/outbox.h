@@ -17,6 +17,8 @@ class Outbox {
   virtual void Take(const link::SealAnswer& answer, uint32_t group, uint32_t groups) = 0;
   // OutboxCommandDone follows.
   virtual void Run(CoordinatorLink* from, const link::OutboxCommand& command) = 0;
+  // Whether a confirm or a cancel may be undelivered.
+  virtual bool OwesServices() const = 0;
   // Signals all threads to stop. Only the destructor waits for them.
   virtual void Stop() = 0;
 };

@@ -1,6 +1,6 @@
 """An agent takes new destinations, services and secrets while it runs."""
 from assent_testkit.outbox.cluster import OutboxCluster, service_of
-from assent_testkit.outbox.databases import BOTH, PG, shared_databases
+from assent_testkit.outbox.databases import BOTH, MY, PG, shared_databases
 from assent_testkit.outbox.receivers import note
 from assent_testkit.testbed import unique
 from assent_testkit.timeouts import HANG_TIMEOUT
@@ -54,6 +54,18 @@ class Reload(OutboxCase):
         self.wait_until_drained(PG)
         self.assertEqual(bed.service.effects(id), {"try", "confirm"})
         wait_until("the service is removed", lambda: agent.logged("resource_removed"))
+
+    def test_a_database_that_is_removed_with_its_service_delivers_the_last_confirm(self):
+        bed = OutboxCluster(shared_databases()).add_defaults()
+        self.start(bed).install()
+        agent = bed.agents[PG]
+        with bed.application().transaction(timeout=HANG_TIMEOUT) as tx:
+            (_, _, id), = tx.execute(service_of(PG), "TRY reserve(%s)", note(unique(), [])).rows
+            agent.tables = bed.resource_table(bed.databases[MY])
+            agent.reload()
+            wait_until("the database waits", lambda: agent.logged("its services have not received"))
+        wait_until("both are removed", lambda: agent.logged("resource_removed") == 2)
+        self.assertEqual(bed.service.effects(id), {"try", "confirm"})
 
     def test_a_replaced_secret_is_read_and_a_broken_one_is_not(self):
         bed = self.start(OutboxCluster(shared_databases()).add_defaults())
