@@ -63,14 +63,14 @@ class CallStreamTest : public testing::Test, private v1::TransactionService::Ser
     Connect(test_support::kHangTimeout);
   }
   void Connect(milliseconds ping_timeout) {
+    const auto dial = [port = port_](const std::shared_ptr<grpc::ChannelCredentials>& credentials) {
+      grpc::ChannelArguments own;
+      own.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);
+      return grpc::CreateCustomChannel("127.0.0.1:" + std::to_string(port), credentials, own);
+    };
     calls_ = std::make_unique<CallStream>(
-        [port = port_] {
-          grpc::ChannelArguments own;
-          own.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);
-          return grpc::CreateCustomChannel("127.0.0.1:" + std::to_string(port),
-                                           grpc::InsecureChannelCredentials(), own);
-        },
-        ping_timeout, kClient);
+        std::make_unique<RenewedChannel>(Credentials::Make({}).value(), dial), ping_timeout,
+        kClient);
   }
   ~CallStreamTest() override {
     calls_.reset();
