@@ -30,6 +30,11 @@ class _Detection(ConversationCase):
 
 
 class WithoutSafeguards(_Detection):
+    @classmethod
+    def applications(cls) -> Sequence[Application]:
+        """In C++, ServeCall parks its sessions also without safeguards."""
+        return [one for one in super().applications() if one.name != "cpp"]
+
     def test_sample_finds_a_committed_wrong_result(self) -> None:
         stage = self.stage()
         for process in stage.processes.values():

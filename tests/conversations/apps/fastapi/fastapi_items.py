@@ -78,8 +78,14 @@ def refuse(_: Any, error: Exception) -> Any:
     return fastapi.Response(status_code=getattr(error, "status", 409))
 
 
+def announce_close(*_: Any) -> Any:
+    """Uvicorn closes the connection after an unhandled exception, while a caller may reuse it."""
+    return fastapi.Response(status_code=500, headers={"Connection": "close"})
+
+
 application.post("/items")(items)
 application.get("/items/{name}")(read)
 application.post("/conversations")(conversations)
 application.add_exception_handler(Refused, refuse)
 application.add_exception_handler(sa.exc.IntegrityError, refuse)
+application.add_exception_handler(500, announce_close)
