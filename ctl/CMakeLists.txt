@@ -7,7 +7,7 @@ add_custom_command(OUTPUT install_script.cc VERBATIM
           -P ${PROJECT_SOURCE_DIR}/cmake/EmbedFiles.cmake ${CMAKE_CURRENT_SOURCE_DIR}/cluster/install.sh)
 add_library(assent_ctl STATIC
   command.cc connection.cc ctl.cc nodes.cc
-  admin/audit_command.cc admin/certs_command.cc admin/groups.cc admin/installation_script.cc admin/member_command.cc
+  admin/audit_command.cc admin/certs_command.cc admin/groups.cc admin/member_command.cc
   admin/maintenance_command.cc admin/policy_command.cc admin/resource_command.cc
   backup/backup_command.cc backup/backup_point_command.cc backup/backup_writer.cc
   cluster/command.cc cluster/inventory.cc cluster/layout.cc cluster/merge.cc cluster/toml_document.cc cluster/update_plan.cc

@@ -3,12 +3,14 @@
 #include <algorithm>
 #include <vector>
 
+#include "adapters/common/installation.h"
 #include "adapters/common/kinds.h"
 #include "base/visible.h"
 #include "ctl/health/doctor_command.h"
 #include "ctl/output/json_text.h"
 #include "ctl/output/table.h"
 #include "ctl/transactions/torn_command.h"
+#include "outbox/store/schema.h"
 
 namespace assent::ctl {
 namespace {
@@ -84,13 +86,12 @@ void DescribeResource(OptionSet& program, ResourceArguments& arguments) {
       .ExternalName();
   OptionSet& script = resource.AddCommand(
       "script", "Print the SQL that installs the tables and roles; needs no coordinator");
-  script.AddArgument("kind", &arguments.script.kind, "Database type").OneOf(adapters::KindNames());
-  script.Add("outbox", &arguments.script.outbox, "Also install the outbox and assent_publish");
-  script.Add("inbox", &arguments.script.inbox, "Also install the inbox and assent_step");
-  script.Add("roles", &arguments.script.roles,
-             "Prefix of the roles' names; default assent_RESOURCE");
-  script.Add("server_privileges", &arguments.script.server_privileges,
-             "MariaDB and MySQL: also grant the agent's privileges beyond the database");
+  script.AddArgument("kind", &arguments.kind, "Database type").OneOf(adapters::KindNames());
+  script.Add("outbox", &arguments.parts.outbox, "Also install the outbox and assent_publish");
+  script.Add("inbox", &arguments.parts.inbox, "Also install the inbox and assent_step");
+  script.Add("roles", &arguments.roles, "Prefix of the roles' names; default assent_RESOURCE");
+  script.Add("server_privileges", &arguments.server_privileges,
+             "Also grant the agent's privileges beyond the database, if it needs any");
   OptionSet& accept =
       resource.AddCommand("accept", "Let a refused server replace the resource's data");
   accept.Add("agent", &arguments.agent, "The agent of that server, if several are refused");
@@ -106,11 +107,17 @@ void DescribeResource(OptionSet& program, ResourceArguments& arguments) {
 
 int PrintScript(const ResourceArguments& arguments, const Io& io) {
   if (Status named = CheckResource(arguments.resource); !named.ok()) return io.Fail(named);
-  Installation installation = arguments.script;
-  if (installation.roles.empty()) installation.roles = "assent_" + arguments.resource;
-  const Result<std::string> sql = InstallationScript(installation);
-  if (!sql.ok()) return io.Fail(sql.status());
-  io.out << (io.json ? Dump({{"sql", *sql}}) : *sql);
+  const std::string& kind = arguments.kind;
+  const auto roles = adapters::RolesWithPrefix(
+      kind, arguments.roles.empty() ? "assent_" + arguments.resource : arguments.roles);
+  if (!roles.ok())
+    return io.Fail(
+        InvalidArgument(roles.status().message() + "; give another prefix with --roles"));
+  std::string sql = adapters::TablesAndRolesScript(kind, *roles);
+  if (arguments.parts.inbox) sql += outbox::ScriptWithRoles(kind, outbox::Part::kInbox, *roles);
+  if (arguments.parts.outbox) sql += outbox::ScriptWithRoles(kind, outbox::Part::kOutbox, *roles);
+  if (arguments.server_privileges) sql += adapters::ServerPrivilegesScript(kind, *roles);
+  io.out << (io.json ? Dump({{"sql", sql}}) : sql);
   return kExitOk;
 }
 

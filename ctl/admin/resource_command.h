@@ -4,7 +4,6 @@
 #include <string>
 #include <string_view>
 
-#include "ctl/admin/installation_script.h"
 #include "ctl/command.h"
 #include "ctl/connection.h"
 #include "ctl/transactions/outbox_command.h"
@@ -17,7 +16,9 @@ struct ResourceArguments {
   bool force = false;
   SchemaParts parts;
   bool print = false;
-  Installation script;
+  std::string kind;
+  std::string roles;  // The prefix of their names.
+  bool server_privileges = true;
   std::string agent_user;
   std::string reason;
 };

@@ -101,12 +101,34 @@ std::string SchemaScript(std::string_view kind, Part part) {
 }
 
 std::vector<std::string> AgentGrants(std::string_view kind, Part part, const std::string& user) {
-  return AgentRoleGrants(kind, part, IsPostgres(kind) ? Delimited(user, '"') : MysqlAccount(user));
+  return IsPostgres(kind) ? PostgresGrants(part, " TO " + Delimited(user, '"'))
+                          : MysqlGrants(part, " TO " + MysqlAccount(user));
 }
 
-std::vector<std::string> AgentRoleGrants(std::string_view kind, Part part,
-                                         const std::string& role) {
-  return (IsPostgres(kind) ? PostgresGrants : MysqlGrants)(part, " TO " + role);
+// The agent's grants come last: applications must be able to seal once the agent sees the outbox.
+std::string ScriptWithRoles(std::string_view kind, Part part,
+                            const adapters::InstallationRoles& roles) {
+  std::string script = SchemaScript(kind, part);
+  const auto allow = [&](std::string_view routines, const std::string& role) {
+    script += Concat({"GRANT EXECUTE ON ", routines, " TO ", role, ";\n"});
+  };
+  if (part == Part::kInbox) {
+    allow(IsPostgres(kind) ? "FUNCTION public.assent_step(text, text, text)"
+                           : "PROCEDURE assent_step",
+          roles.app);
+  } else if (IsPostgres(kind)) {
+    allow(
+        "FUNCTION public.assent_publish(text, text, text, text), "
+        "public.assent_publish(text, text, bytea, text)",
+        roles.publisher);
+  } else {
+    allow("PROCEDURE assent_seal", roles.app);
+    allow("PROCEDURE assent_publish", roles.publisher);
+  }
+  for (const std::string& grant :
+       (IsPostgres(kind) ? PostgresGrants : MysqlGrants)(part, " TO " + roles.agent))
+    script += grant + ";\n";
+  return script;
 }
 
 }  // namespace assent::outbox

@@ -6,6 +6,8 @@
 #include <string_view>
 #include <vector>
 
+#include "adapters/common/installation.h"
+
 namespace assent::outbox {
 
 enum class Part : uint8_t { kOutbox, kInbox };
@@ -19,7 +21,8 @@ std::string SchemaScript(std::string_view kind, Part part);
 // The privileges that an agent's user needs if another user has installed the part.
 std::vector<std::string> AgentGrants(std::string_view kind, Part part, const std::string& user);
 
-// The same for a role, whose name needs no quotes.
-std::vector<std::string> AgentRoleGrants(std::string_view kind, Part part, const std::string& role);
+// SchemaScript, followed by the grants to the roles of an installation.
+std::string ScriptWithRoles(std::string_view kind, Part part,
+                            const adapters::InstallationRoles& roles);
 
 }  // namespace assent::outbox

@@ -4,6 +4,7 @@ import json
 import shutil
 import subprocess
 import tomllib
+from typing import Any, Dict, Set
 
 from cluster_case import INVENTORY, Case
 
@@ -22,18 +23,18 @@ write = ["billing", "orders"]
 
 
 class ClusterUpdate(Case):
-    def setUp(self):
+    def setUp(self) -> None:
         super().setUp()
         self.init()
         for permit in self.out.glob("hosts/*/bootstrap"):
             permit.unlink()
 
-    def update(self, text, *flags, exits=0):
+    def update(self, text: str, *flags: str, exits: int = 0) -> str:
         (self.home / "cluster.toml").write_text(text)
         return self.run_program("assentctl", "cluster", "update", self.home / "cluster.toml",
                                 self.out, *flags, exits=exits)
 
-    def changed_by(self, text, *flags):
+    def changed_by(self, text: str, *flags: str) -> Set[str]:
         before = self.contents()
         self.update(text, "--apply", *flags)
         self.assertIn("is up to date", self.update(text))
@@ -41,23 +42,23 @@ class ClusterUpdate(Case):
         self.assertLessEqual(before.keys(), after.keys())
         return {str(path.relative_to(self.out)) for path in before if before[path] != after[path]}
 
-    def refused(self, text, message, exits=1):
+    def refused(self, text: str, message: str, exits: int = 1) -> None:
         before = self.contents()
         self.assertIn(message, self.update(text, "--apply", exits=exits))
         self.assertEqual(self.contents(), before)
 
-    def edit(self, path, old, new):
+    def edit(self, path: str, old: str, new: str) -> None:
         text = (self.out / path).read_text()
         self.assertIn(old, text)
         (self.out / path).write_text(text.replace(old, new))
 
-    def read(self, path):
+    def read(self, path: str) -> Dict[str, Any]:
         return tomllib.loads((self.out / path).read_text())
 
-    def test_an_unchanged_file_changes_nothing(self):
+    def test_an_unchanged_file_changes_nothing(self) -> None:
         self.assertEqual(self.changed_by(INVENTORY), set())
 
-    def test_the_plan_changes_nothing(self):
+    def test_the_plan_changes_nothing(self) -> None:
         before = self.contents()
         self.assertRegex(self.update(EXTENDED), r"(?s)add resource billing.*repeat with --apply")
         plan = json.loads(self.update(EXTENDED, "--json"))
@@ -65,7 +66,7 @@ class ClusterUpdate(Case):
                          (False, ["db.example", "new.example"], ["invoices"]))
         self.assertEqual(self.contents(), before)
 
-    def test_a_database_a_host_and_a_service_are_added(self):
+    def test_a_database_a_host_and_a_service_are_added(self) -> None:
         self.assertEqual(self.changed_by(EXTENDED),
                          {"policy.toml", "hosts/db.example/assent-agent.toml"})
         policy = self.read("policy.toml")
@@ -82,7 +83,7 @@ class ClusterUpdate(Case):
         for path in self.contents():
             self.assertTrue(path.suffix == ".pem" or path.stat().st_mode & 0o077 == 0, path)
 
-    def test_edits_by_hand_are_kept(self):
+    def test_edits_by_hand_are_kept(self) -> None:
         config = "hosts/db.example/assent-agent.toml"
         self.edit(config, "data_dir", "sessions_max = 7  # Tuned.\ndata_dir")
         self.edit("policy.toml", 'write = [\n  "orders"\n]',
@@ -97,12 +98,12 @@ class ClusterUpdate(Case):
         self.assertIn('["pay_*","billing"]  # Reviewed.', (self.out / "policy.toml").read_text())
         self.assertEqual(self.read("policy.toml")["service"]["legacy"], {})
 
-    def test_only_a_changed_url_asks_for_a_restart(self):
+    def test_only_a_changed_url_asks_for_a_restart(self) -> None:
         self.assertNotIn("restart", self.update(EXTENDED, "--apply"))
         self.assertIn("\nssh root@db.example systemctl restart assent-agent\n",
                       self.update(EXTENDED.replace("assent:s3cret", "other:s3cret"), "--apply"))
 
-    def test_a_grant_is_added_to_a_section_and_withdrawn(self):
+    def test_a_grant_is_added_to_a_section_and_withdrawn(self) -> None:
         self.changed_by(INVENTORY + '[[service]]\nname = "audit"\n')
         self.changed_by(INVENTORY + '[[service]]\nname = "audit"\nread = ["stock"]\nlocks = ["ü"]')
         self.assertEqual(self.read("policy.toml")["service"]["audit"],
@@ -110,18 +111,18 @@ class ClusterUpdate(Case):
         self.changed_by(INVENTORY + '[[service]]\nname = "audit"\n')
         self.assertEqual(self.read("policy.toml")["service"]["audit"], {"read": [], "locks": []})
 
-    def test_a_file_that_an_editor_has_saved_differently_is_updated(self):
+    def test_a_file_that_an_editor_has_saved_differently_is_updated(self) -> None:
         policy = self.out / "policy.toml"
         policy.write_bytes(policy.read_text().rstrip().replace("\n", "\r\n").encode("utf-8-sig"))
         self.changed_by(EXTENDED)
         self.assertIn("billing", self.read("policy.toml")["agent"]["agent2"]["resources"])
 
-    def test_a_new_password_reaches_each_host_of_its_database(self):
+    def test_a_new_password_reaches_each_host_of_its_database(self) -> None:
         (self.home / "orders.password").write_text("s3cret2\n")
         self.assertEqual(self.changed_by(INVENTORY), {
             f"hosts/{host}/assent-agent/orders.password" for host in ("a.example", "db.example")})
 
-    def test_only_expiring_certificates_are_renewed(self):
+    def test_only_expiring_certificates_are_renewed(self) -> None:
         certs = self.out / "certs"
         self.run_program("assentctl", "certs", "agent", certs, "agent2", "--force", "--days", "9")
         self.assertEqual(self.changed_by(INVENTORY), {
@@ -130,13 +131,13 @@ class ClusterUpdate(Case):
         self.run_program("assentctl", "certs", "show", certs)
         self.assertIn("is valid", self.check("db.example", "assent-agent"))
 
-    def test_renew_replaces_every_certificate_but_the_ca(self):
+    def test_renew_replaces_every_certificate_but_the_ca(self) -> None:
         self.assertEqual(self.changed_by(INVENTORY, "--renew"), {
             str(path.relative_to(self.out)) for path in self.contents()
             if path.suffix in (".pem", ".key") and path.stem != "ca"})
         self.assertIn("is valid", self.check("fd00::3", "assentd"))
 
-    def test_install_refuses_a_folder_with_an_outdated_certificate(self):
+    def test_install_refuses_a_folder_with_an_outdated_certificate(self) -> None:
         self.run_program("assentctl", "certs", "agent", self.out / "certs", "agent2", "--force")
         done = subprocess.run([self.out / "hosts/db.example/install", "--local"], text=True,
                               capture_output=True)
@@ -144,12 +145,12 @@ class ClusterUpdate(Case):
         self.assertEqual(done.returncode, 1)
         self.assertEqual(len(self.changed_by(INVENTORY)), 2)
 
-    def test_a_replaced_ca_is_not_brought_back(self):
+    def test_a_replaced_ca_is_not_brought_back(self) -> None:
         self.run_program("assentctl", "certs", "init", self.home / "new-certs")
         shutil.copy(self.home / "new-certs/ca.pem", self.out / "callers/admin")
         self.refused(EXTENDED, "has a newer CA")
 
-    def test_impossible_changes_are_refused(self):
+    def test_impossible_changes_are_refused(self) -> None:
         self.refused(EXTENDED.replace('"shop"', '"other"'), "restore `cluster` and `nodes`")
         self.refused(EXTENDED.replace("10.0.0.2", "10.0.0.4"), "assentctl member")
         self.refused(INVENTORY.replace("operators", "monitors"), "one role", exits=2)

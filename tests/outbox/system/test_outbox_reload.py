@@ -1,4 +1,7 @@
 """An agent takes new destinations, services and secrets while it runs."""
+from typing import Any
+
+import assent
 from assent_testkit.outbox.cluster import OutboxCluster, service_of
 from assent_testkit.outbox.databases import BOTH, MY, PG, shared_databases
 from assent_testkit.outbox.receivers import note
@@ -9,12 +12,12 @@ from outbox_case import OutboxCase
 
 
 class Reload(OutboxCase):
-    def reserve(self, client, resource):
+    def reserve(self, client: assent.Client, resource: str) -> Any:
         """Returns the status of a committed try."""
         return client.run(lambda tx: tx.execute(
             service_of(resource), "TRY reserve(%s)", note(unique(), []))).rows[0][0]
 
-    def test_destinations_and_services_are_added_and_removed(self):
+    def test_destinations_and_services_are_added_and_removed(self) -> None:
         bed = self.start(OutboxCluster(shared_databases()))
         bed.install()
         client = bed.application()
@@ -32,13 +35,13 @@ class Reload(OutboxCase):
 
             agent.tables = original[resource]
             agent.reload()
-            wait_until("the service is removed", lambda a=agent: a.logged("resource_removed"))
+            wait_until("the service is removed", lambda: agent.logged("resource_removed"))
             self.assertIsNone(agent.metric(series))
-            wait_until("its relay has stopped", lambda a=agent, r=resource: a.metric(
-                f'outbox_up{{resource="{r}",destination="{service_of(r)}"}}') is None)
+            wait_until("its relay has stopped", lambda: agent.metric(
+                f'outbox_up{{resource="{resource}",destination="{service_of(resource)}"}}') is None)
             bed.ctl("", "outbox", "remove", resource, "events")
 
-    def test_a_removed_service_receives_the_confirm_of_its_last_try(self):
+    def test_a_removed_service_receives_the_confirm_of_its_last_try(self) -> None:
         bed = self.start(OutboxCluster(shared_databases()))
         agent, original = bed.agents[PG], bed.agents[PG].tables
         bed.install()
@@ -55,7 +58,7 @@ class Reload(OutboxCase):
         self.assertEqual(bed.service.effects(id), {"try", "confirm"})
         wait_until("the service is removed", lambda: agent.logged("resource_removed"))
 
-    def test_a_database_that_is_removed_with_its_service_delivers_the_last_confirm(self):
+    def test_a_database_that_is_removed_with_its_service_delivers_the_last_confirm(self) -> None:
         bed = OutboxCluster(shared_databases()).add_defaults()
         self.start(bed).install()
         agent = bed.agents[PG]
@@ -67,12 +70,12 @@ class Reload(OutboxCase):
         wait_until("both are removed", lambda: agent.logged("resource_removed") == 2)
         self.assertEqual(bed.service.effects(id), {"try", "confirm"})
 
-    def test_a_replaced_secret_is_read_and_a_broken_one_is_not(self):
+    def test_a_replaced_secret_is_read_and_a_broken_one_is_not(self) -> None:
         bed = self.start(OutboxCluster(shared_databases()).add_defaults())
         bed.install()
         client, agent = bed.application(), bed.agents[PG]
 
-        def use():
+        def use() -> None:
             self.arrival(self.publish(PG, unique()))
             self.assertEqual(self.reserve(client, PG), 200)
             self.wait_until_drained(PG)
