@@ -110,6 +110,7 @@ class Handle:
         """The headers that let another service join this transaction (Client.join). With an
         access policy they contain a secret: don't log them."""
         self._core.exported = self._core.headers_read = True
+        self._core.calls.note_headers()
         if self._core.local:
             self._core.check_open()
         return {context.HEADER: context.write(self.gtrid, self.remaining, self._core.token)}

@@ -8,9 +8,9 @@ from ..errors import Aborted
 from .account import Account
 from .moments import START, now
 
-_KEPT = ("a savepoint or a Session was rolled back, but that can't undo the call to a service that "
-         "lies in between: run the statements that may fail before the call, or let the failure "
-         "end the transaction")
+_KEPT = ("a savepoint or a Session was rolled back, but that can't undo the call to another "
+         "service that lies in between: run the statements that may fail before the call, or let "
+         "the failure end the transaction")
 
 
 class Calls:
@@ -22,7 +22,7 @@ class Calls:
         self._account = account
         self._lock = threading.RLock()  # Garbage collection may roll a Session back.
         self._running: Set[object] = set()  # Those that are not collected.
-        self._last_end = START
+        self._last_end = self._last_headers = START
         self._postponed: Optional[List[Aborted]] = None
 
     @property
@@ -37,10 +37,17 @@ class Calls:
             self._last_end = now()
             self._running.discard(call)
 
-    def note_rollback(self, since: int, exact: bool = True) -> None:
+    def note_headers(self) -> None:
+        """The application has read the headers, for a call that it sends itself."""
+        self._last_headers = now()
+
+    def note_rollback(self, since: int, exact: bool = True, wrote: bool = False) -> None:
         """Aborts the unit if a call may have had effects since that moment. `exact`: the savepoint
-        was set then, so it encloses the failed calls too. Otherwise it may be younger."""
-        if self._running or self._last_end > since or self._account.has_effects_since(since):
+        was set then, so it encloses the failed calls too. Otherwise it may be younger, and a read
+        of the headers counts only if the rollback undoes a write (`wrote`)."""
+        by_hand = (exact or wrote) and START < since < self._last_headers
+        if (by_hand or self._running or self._last_end > since or
+                self._account.has_effects_since(since)):
             self.abort(aborted(_KEPT))
         elif exact and since != START:
             self._account.acknowledge_since(since)

@@ -466,6 +466,16 @@ class WithoutSafeguards(Configured):
             self.assertEqual(["ASSENT_SAFEGUARDS" in line for line in logs.output], [True])
         self.assert_kept("a1 a2 b1 b2 c1 c2 d1 d2", "")
 
+    def test_rollback_across_a_read_of_the_headers_aborts(self) -> None:
+        def work() -> None:
+            add("a", "default")
+            with suppress(KeyError), transaction.atomic():
+                assent.headers()
+                raise KeyError
+
+        self.assertRaisesRegex(assent.Aborted, "can't undo the call", assent.django.atomic(work))
+        self.assert_kept("", "")
+
     def test_undeclared_request_is_promoted(self) -> None:
         serve(lambda: add("a", "stock", "default"))
         self.assert_kept("a", "a")

@@ -611,6 +611,30 @@ class Hazards(SessionsTest):
                     execute(self.my, "DELETE FROM entries")
             self.assertEqual(["ASSENT_SAFEGUARDS" in line for line in logs.output], [True])
 
+    def test_rollback_across_a_read_of_the_headers_aborts_without_safeguards(self) -> None:
+        client = self.client_with()
+        sessions = self.sessions(client)
+        with self.assertRaisesRegex(assent.Aborted, "undo the call"), sessions.begin() as session:
+            write(session, Order(v="x"))
+            with failing(), session.begin_nested():
+                headers(session)
+                fail()
+        with self.assertRaisesRegex(assent.Aborted, "undo the call"), client.transaction():
+            with sessions() as session:
+                headers(session)
+                write(session, Order(v="x"))
+                session.rollback()
+        self.assert_kept("", "")
+
+    def test_session_that_only_provides_the_headers_may_close_without_safeguards(self) -> None:
+        client = self.client_with()
+        sessions = self.sessions(client)
+        with client.transaction():
+            with sessions() as session:
+                headers(session)
+            add(sessions, Order(v="x"))
+        self.assert_kept("x", "")
+
     def test_test_mode_refuses_what_production_refuses(self) -> None:
         def error_of(hazard: Callable[[Any], None], sessions: Any) -> str:
             with self.assertRaises(assent.Error, msg=hazard.__name__) as caught:

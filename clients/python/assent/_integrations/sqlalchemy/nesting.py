@@ -187,7 +187,7 @@ class Level(Enclosing):
                 if callback in unit.callbacks:
                     unit.callbacks.remove(callback)
         if unit and (self.ending or not self._only_reads):
-            unit.calls.note_rollback(self.since, exact=self.explicit)
+            unit.calls.note_rollback(self.since, exact=self.explicit, wrote=self.wrote)
         if self._only_reads:
             return
         if self._crossed or self.wrote and (
