@@ -206,7 +206,11 @@ test('a Unix socket is not a listed host', async (t) => {
   const seen = [];
   const server = http.createServer(({headers}, response) => response.end(String(seen.push(headers[HEADER]))));
   await once(server.listen(socketPath), 'listening');
-  t.after(() => rm(directory, {recursive: true}).then(() => server.close().closeAllConnections()));
+  t.after(async () => {
+    server.close();
+    server.closeAllConnections();
+    await rm(directory, {recursive: true});
+  });
   await callerOf(t, [{host: 'localhost'}]).scope({}, async () => {
     await axios.get('http://localhost/', {socketPath, proxy: false});
     for (const request of [http.request, unwrapped.request]) {
