@@ -115,11 +115,18 @@ class LostMajority : public BackupTest, public testing::WithParamInterface<Disas
       EXPECT_TRUE(node.Start().ok()) << node.Log();
     } else if (step.command == "assent-agent --config assent-agent.toml --repin") {
       StartAgents({{"ASSENT_REPIN", "true"}});
+      EXPECT_TRUE(WaitUntil(BothResourcesAreServed)) << Ctl({"status"}).output;
     } else {
       const bool done = step.Says("repeat until") ? WaitUntil(succeeds) : succeeds();
       EXPECT_TRUE(done) << step.command << ": exit code " << answer.code << "\n" << answer.output;
     }
     return answer.output;
+  }
+  static bool BothResourcesAreServed() {
+    const json status = Query("status");
+    return status.contains("resources") &&
+           std::ranges::count_if(status.at("resources"),
+                                 [](const json& one) { return one.at("agents") != 0; }) == 2;
   }
   static json Query(const std::string& command) {
     return json::parse(Shell("assentctl " + command + " --json").output, nullptr, false);
