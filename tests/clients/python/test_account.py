@@ -10,6 +10,7 @@ import pytest
 from assent._branch.account import Account, Entry
 from assent._branch.calls import Calls
 from assent._branch.moments import START, now
+from assent._values.aborts import aborted, transient
 from assent.v1 import common_pb2
 from assent.v1 import transaction_service_pb2 as api
 from test_outcomes import AWAY, WithServers
@@ -30,7 +31,11 @@ class Caller:
     def __init__(self) -> None:
         self.failures: List[BaseException] = []
         self.account = Account()
-        self.calls = Calls(self.fail, self.account)
+        self.last_failure: Optional[assent.Aborted] = None
+        self.calls = Calls(self.fail, self.database_failure, self.account)
+
+    def database_failure(self, _undone: bool) -> Optional[assent.Aborted]:
+        return self.last_failure
 
     def fail(self, error: BaseException) -> None:
         self.failures.append(error)
@@ -220,3 +225,16 @@ class ByHand(WithServers):
 
         asyncio.run(main())
         self.assertEqual(self.coordinator.requests("Commit")[0].account.receipts, ["j1"])
+
+
+@pytest.mark.parametrize("failure, retryable", [  # type: ignore[misc]
+    (None, False), (aborted("a duplicate key"), False), (transient("a lock timeout"), True)])
+def test_rollback_across_a_call_is_as_transient_as_its_cause(failure: Optional[assent.Aborted],
+                                                             retryable: bool) -> None:
+    caller, savepoint = Caller(), now()
+    answered(caller.account, 200, "effects")
+    caller.last_failure = failure
+    caller.calls.note_rollback(savepoint)
+    error, = caller.failures
+    assert isinstance(error, assent.Aborted) and error.retryable == retryable
+    assert "can't undo the call" in str(error)

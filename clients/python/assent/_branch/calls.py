@@ -16,9 +16,11 @@ _KEPT = ("a savepoint or a Session was rolled back, but that can't undo the call
 class Calls:
     """Those of one unit. Unlike headers that the application has read, each has a known end."""
 
-    def __init__(self, fail: Callable[[BaseException], None], account: Account) -> None:
-        """`fail`: a method of the unit, which this object does not keep alive."""
+    def __init__(self, fail: Callable[[BaseException], None],
+                 database_failure: Callable[[bool], Optional[Aborted]], account: Account) -> None:
+        """The first two are methods of the unit, which this object does not keep alive."""
         self._fail = weakref.WeakMethod(fail)
+        self._database_failure = weakref.WeakMethod(database_failure)
         self._account = account
         self._lock = threading.RLock()  # Garbage collection may roll a Session back.
         self._running: Set[object] = set()  # Those that are not collected.
@@ -48,9 +50,17 @@ class Calls:
         by_hand = (exact or wrote) and START < since < self._last_headers
         if (by_hand or self._running or self._last_end > since or
                 self._account.has_effects_since(since)):
-            self.abort(aborted(_KEPT))
+            self.abort(self._kept())
         elif exact and since != START:
             self._account.acknowledge_since(since)
+
+    def _kept(self) -> Aborted:
+        """The abort is transient if a transient error may have caused the rollback."""
+        database_failure = self._database_failure()
+        cause = database_failure(True) if database_failure else None
+        if cause is None or not cause.retryable:
+            return aborted(_KEPT)
+        return Aborted(f"{cause}; then {_KEPT}", abort=cause.abort, retryable=True)
 
     def postpone(self, failures: Optional[List[Aborted]]) -> None:
         """While it has a list, abort() only adds to that, and its owner must fail the unit."""

@@ -99,7 +99,8 @@ class Unit(scope.Scope):
         self.headers_read = False  # The application has its context, and may send it at any time.
         self.account = Account()  # Of its collected calls.
         self.checks_accounts = False  # The leader does, so it may make collected calls.
-        self.calls = Calls(self.fail, self.account)  # Relates its calls to its savepoints.
+        # Relates its calls to its savepoints.
+        self.calls = Calls(self.fail, self.database_failure, self.account)
         self.unpromotable = ""  # If set, why a promotion fails.
         self.locking = False  # It has requested a named lock.
         self.bindings: List[Binding] = []
