@@ -3,11 +3,18 @@ reached the old primary."""
 from crash_site import Site
 from interruptions import ENDED, Interruptions, Local, seeded_bug
 
+START = "UUID_SHORT() << 8 >> 32"
+
 
 class Failover(Interruptions):
     def setUp(self) -> None:
         self.site = self.enterContext(Site(self.kind, replica_key=""))
         super().setUp()
+
+    def begin(self, user: str = "shop", *setup: str) -> Local:
+        self.site.expect("the server's first second has ended", lambda: self.primary.value(
+            f"SELECT UNIX_TIMESTAMP() > {START}"))
+        return super().begin(user, *setup)
 
     def fail_over(self) -> None:
         site, old, new = self.site, self.primary, self.replica
@@ -44,6 +51,12 @@ class Failover(Interruptions):
         self.primary.run(f"XA ROLLBACK {xid}")
         self.site.expect("the finding clears", lambda: first.name not in str(self.site.problems()))
         self.assertEqual(len(self.primary.entries()), 1)
+
+    def test_commit_from_the_first_second_of_a_run_is_reported(self) -> None:
+        """A restart within that second leaves no marker of a later run."""
+        local = self.begin("shop", f"SET timestamp = {START}").prepare()
+        self.fail_over()
+        self.reported("in the second in which it started", local)
 
     def test_copy_with_the_old_server_id_does_not_complete_the_lost_commit(self) -> None:
         self.site.set_binlog_grants(True)

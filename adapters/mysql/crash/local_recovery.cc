@@ -58,6 +58,8 @@ std::string CheckInherited(Connection& connection, const CommitMarker& marker, i
   if (std::get<int64_t>(latest) > marker.run && !MutantOn(Mutant::kLaterRunIgnored)) {
     return server + " prepared it, and has since restarted and taken writes";
   }
+  // Runs are numbered by the second of their start, so the next one may have the same number.
+  if (marker.time <= marker.run) return server + " prepared it in the second in which it started";
   if (marker.time >= now - kInheritedAgeMax.count()) return "";
   return server + " prepared it more than " + std::to_string(kInheritedAgeMax.count()) + " s ago";
 }
