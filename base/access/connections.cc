@@ -30,13 +30,28 @@ void Connections::Add(int socket, std::string peer, IdentityPtr identity) {
       std::find_if(first, last, [socket](const auto& one) { return one.second == socket; });
   if (stale != last) unidentified_.erase(stale);
   if (identity == nullptr) unidentified_.emplace(peer, socket);
-  connection = {inode, std::move(peer), std::move(identity)};
+  connection = {inode, std::move(peer), std::move(identity), std::time(nullptr)};
 }
 
 void Connections::Identify(const std::string& peer, const IdentityPtr& identity) {
   const MutexLock lock(mutex_);
   while (const auto found = unidentified_.extract(peer))
     by_socket_[found.mapped()].identity = identity;
+}
+
+std::vector<checkup::CallerCertificate> Connections::Certificates() const {
+  std::vector<checkup::CallerCertificate> certificates;
+  const time_t now = std::time(nullptr);
+  const MutexLock lock(mutex_);
+  for (const auto& [socket, connection] : by_socket_) {
+    const IdentityPtr& identity = connection.identity;
+    if (identity == nullptr || identity->valid_to == 0) continue;
+    const bool ends_soon = identity->valid_to - now < checkup::kCertificateNoticeSeconds;
+    if (ends_soon && InodeOf(socket) != connection.inode) continue;
+    certificates.push_back(
+        {identity->Label(), identity->valid_from, identity->valid_to, connection.opened});
+  }
+  return certificates;
 }
 
 void Connections::CloseRevoked(const Policy& policy) {

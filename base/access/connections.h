@@ -5,11 +5,14 @@
 
 #include <sys/types.h>
 
+#include <ctime>
 #include <string>
 #include <unordered_map>
+#include <vector>
 
 #include "base/access/policy.h"
 #include "base/mutex.h"
+#include "base/types/self_check.h"
 
 namespace assent::access {
 
@@ -29,15 +32,19 @@ class Connections {
   // Shuts the sockets down, which their owners see as a disconnect.
   void CloseRevoked(const Policy& policy) EXCLUDES(mutex_);
 
+  // The certificates that name no host. One that expires soon counts only while it is connected.
+  std::vector<checkup::CallerCertificate> Certificates() const EXCLUDES(mutex_);
+
  private:
   struct Connection {
     ino_t inode = 0;
     std::string peer;
     IdentityPtr identity;
+    time_t opened = 0;
   };
   void Add(int socket, std::string peer, IdentityPtr identity) EXCLUDES(mutex_);
 
-  Mutex mutex_;
+  mutable Mutex mutex_;
   // An entry stays until its descriptor is reused, so the limit on open files bounds both maps.
   std::unordered_map<int, Connection> by_socket_ GUARDED_BY(mutex_);
   std::unordered_multimap<std::string, int> unidentified_ GUARDED_BY(mutex_);

@@ -43,6 +43,7 @@ class Guard {
   bool Revokes(const Identity& identity) const;
 
   Connections& connections() { return connections_; }
+  const Connections& connections() const { return connections_; }
   Report MakeReport() const;
   void Expose(metrics::Page& page) const;
 

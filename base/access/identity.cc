@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <cctype>
+#include <ctime>
 #include <map>
 
 #include "base/mutex.h"
@@ -16,6 +17,11 @@ namespace assent::access {
 namespace {
 
 constexpr size_t kCachedIdentitiesMax = 10'000;
+
+int64_t SecondsOf(const ASN1_TIME* time) {
+  tm parts{};
+  return ASN1_TIME_to_tm(time, &parts) == 1 ? timegm(&parts) : 0;
+}
 
 class IdentityCache {
  public:
@@ -81,14 +87,20 @@ IdentityPtr OfCertificate(const X509* certificate) {
       at < 0 ? "" : TextOfField(X509_NAME_ENTRY_get_data(X509_NAME_get_entry(subject, at)));
   auto* others = static_cast<GENERAL_NAMES*>(
       X509_get_ext_d2i(certificate, NID_subject_alt_name, nullptr, nullptr));
+  bool names_host = false;
   for (int i = 0; i < sk_GENERAL_NAME_num(others); ++i) {
     int type = 0;
     const auto* value = static_cast<const ASN1_STRING*>(
         GENERAL_NAME_get0_value(sk_GENERAL_NAME_value(others, i), &type));
+    names_host = names_host || type == GEN_DNS || type == GEN_IPADD;
     if (type == GEN_URI) AddName(TextOfField(value), /*is_uri=*/true, &identity);
     if (type == GEN_DNS && name.empty()) name = TextOfField(value);
   }
   GENERAL_NAMES_free(others);
+  if (!names_host) {
+    identity.valid_from = SecondsOf(X509_get0_notBefore(certificate));
+    identity.valid_to = SecondsOf(X509_get0_notAfter(certificate));
+  }
   AddName(std::move(name), /*is_uri=*/false, &identity);
   ERR_clear_error();
   return std::make_shared<Identity>(std::move(identity));

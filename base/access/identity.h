@@ -16,6 +16,9 @@ struct Identity {
   std::vector<std::string> names{};
   std::string serial{};       // Of the certificate, as from NormalSerial.
   bool this_process = false;  // The server itself, which has the role of a node.
+  // The validity of a certificate that names no host, in seconds since 1970. Otherwise 0.
+  int64_t valid_from = 0;
+  int64_t valid_to = 0;
 
   // For messages.
   std::string Label() const;

@@ -78,6 +78,12 @@ void AssessHistory(const v1::ResourceStatus& resource, Findings& out) {
 
 void AssessBranches(const v1::ResourceStatus& resource, Findings& out) {
   const std::string& name = resource.name();
+  if (!resource.failing().empty()) {
+    out.push_back({kResourceFailing, name,
+                   "every recent transaction that used " + name + " has aborted, the last by " +
+                       resource.failing(),
+                   "read the applications' errors, and run assentctl doctor " + name});
+  }
   if (const uint64_t age = resource.oldest_pending_ms(); age >= kSlowMs) {
     out.push_back({age >= kStuckMs ? kBranchStuck : kBranchSlow, name,
                    "branches are in doubt on " + name + " and hold their locks",

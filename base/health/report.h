@@ -53,6 +53,7 @@ inline constexpr Kind kAgentAbsent{"agent_absent", State::kWarning, Scope::kReso
 inline constexpr Kind kAgentDrained{"agent_drained", State::kWarning, Scope::kResource};
 inline constexpr Kind kPaused{"paused", State::kWarning, Scope::kResource};
 inline constexpr Kind kPausedLong{"paused_long", State::kWarning, Scope::kResource};
+inline constexpr Kind kResourceFailing{"resource_failing", State::kWarning, Scope::kResource};
 inline constexpr Kind kBranchSlow{"branch_slow", State::kWarning, Scope::kResource};
 inline constexpr Kind kBranchUndecided{"branch_undecided", State::kWarning, Scope::kResource};
 

@@ -10,6 +10,17 @@
 
 namespace assent::checkup {
 
+// 30 days, as `assentctl certs show` counts.
+inline constexpr int64_t kCertificateNoticeSeconds = int64_t{30} * 86'400;
+
+// Of a connection. The times are in seconds since 1970.
+struct CallerCertificate {
+  std::string caller;
+  int64_t valid_from = 0;
+  int64_t valid_to = 0;
+  int64_t connected = 0;
+};
+
 struct SelfFacts {
   std::string data_dir;
   int64_t disk_free_bytes = 0;
@@ -20,6 +31,7 @@ struct SelfFacts {
   // "coordinator host:port".
   std::map<std::string, int64_t> certificate_ends;
   int64_t now = 0;  // Likewise.
+  std::vector<CallerCertificate> callers{};
 };
 
 std::vector<Check> CheckSelf(const SelfFacts& facts);

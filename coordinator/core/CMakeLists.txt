@@ -9,7 +9,7 @@ add_library(assent_coordinator_core STATIC
   queries/answer_fold.cc queries/collation.cc queries/time_text.cc queries/typed_column.cc
   queries/exact_number.cc
   recovery/advice.cc recovery/resolution.cc recovery/proven_state.cc recovery/restore.cc
-  transactions/call_accounts.cc transactions/client_liveness.cc transactions/join_table.cc
+  transactions/abort_streaks.cc transactions/call_accounts.cc transactions/client_liveness.cc transactions/join_table.cc
   transactions/parkings.cc transactions/service_calls.cc transactions/trace_context.cc)
 add_library(assent::coordinator_core ALIAS assent_coordinator_core)
 target_link_libraries(assent_coordinator_core PUBLIC assent::base assent::quorum PRIVATE assent_sha256 assent::warnings)

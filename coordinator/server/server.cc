@@ -442,7 +442,8 @@ void Server::TellNode(v1::GetStatusReply* status) const {
       .disk_needed_bytes = needed,
       .without_room = "the log may need " + std::to_string(needed / 1'000'000) +
                       " MB more, and commits are refused when the disk is full",
-      .now = std::chrono::duration_cast<std::chrono::seconds>(now).count()};
+      .now = std::chrono::duration_cast<std::chrono::seconds>(now).count(),
+      .callers = guard_.connections().Certificates()};
   process_.certificate_ends().ForEach(
       [&](const std::string& option, int64_t end) { facts.certificate_ends[option] = end; });
   for (const checkup::Check& check : CheckSelf(facts)) link::Fill(check, status->add_checks());

@@ -46,5 +46,26 @@ TEST(SelfCheck, Certificates) {
   EXPECT_EQ(checks[2].level, Level::kOk);
 }
 
+TEST(SelfCheck, CallersCertificates) {
+  // In days: the certificate is valid from day 0.
+  const auto found = [](int64_t end, int64_t connected, int64_t now, int64_t renewed_to = 0) {
+    SelfFacts facts{.now = now * kDay, .callers = {{"shop", 0, end * kDay, connected * kDay}}};
+    if (renewed_to != 0) facts.callers.push_back({"shop", facts.now, renewed_to * kDay, facts.now});
+    std::string text;
+    for (const Check& check : CheckSelf(facts)) {
+      EXPECT_EQ(check.level, Level::kAdvice);
+      text += check.name + " " + check.found;
+    }
+    return text;
+  };
+  EXPECT_EQ(found(365, 340, 345), "certificate: caller shop expires in 20 days");
+  EXPECT_EQ(found(365, 340, 345, 710), "");
+  EXPECT_EQ(found(365, 300, 345), "") << "its files may be renewed";
+  EXPECT_EQ(found(365, 300, 360), "certificate: caller shop expires in 5 days");
+  EXPECT_EQ(found(365, 300, 366), "") << "the connection has outlived it";
+  EXPECT_EQ(found(90, 65, 70), "") << "a renewal after two thirds is in time";
+  EXPECT_EQ(found(6, 5, 5), "");
+}
+
 }  // namespace
 }  // namespace assent::checkup

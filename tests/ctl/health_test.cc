@@ -84,6 +84,7 @@ TEST(HealthModel, Warnings) {
       {"paused_long", [](Sample& s) { s.Pause(kNow - kHour); }},
       {"agent_drained", [](Sample& s) { s.status().mutable_agents(0)->set_drained(true); }},
       {"agent_absent", [](Sample& s) { s.orders().add_absent_agents("second"); }},
+      {"resource_failing", [](Sample& s) { s.orders().set_failing("CLIENT_ROLLBACK"); }},
       {"branch_slow", [](Sample& s) { s.orders().set_oldest_pending_ms(9'999); }},
       {"branch_undecided", [](Sample& s) { s.orders().set_oldest_undecided_ms(60'001); }},
       {"etcd_server_down", [](Sample& s) { s.nodes[0].log.add_servers(); }},

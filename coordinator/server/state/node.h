@@ -13,6 +13,7 @@
 #include "base/clock.h"
 #include "coordinator/core/commit/inquiry.h"
 #include "coordinator/core/decision_table.h"
+#include "coordinator/core/transactions/abort_streaks.h"
 #include "coordinator/server/state/abort_memory.h"
 #include "coordinator/server/state/agent_registry.h"
 #include "coordinator/server/state/codec.h"
@@ -83,6 +84,8 @@ class Node {
   ClientAnswer RecordedOutcome(const Gtrid& gtrid) const;
   // Outcomes of one-phase gtrids that the log does not have yet.
   OnePhaseEnds& unlogged() { return unlogged_; }
+  AbortStreaks& streaks() { return streaks_; }
+  const AbortStreaks& streaks() const { return streaks_; }
   PastTransactions& past() { return past_; }
   const PastTransactions& past() const { return past_; }
   // Runs `task` as an event of the driver; see Driver::Post. False once the driver is stopping.
@@ -175,6 +178,7 @@ class Node {
   AgentRegistry agents_{limits_};
   AbortMemory aborts_{limits_.remembered_aborts_max};
   std::set<Position> remembered_commits_;
+  AbortStreaks streaks_;
   PastTransactions past_;
   OnePhaseEnds unlogged_;
   uint64_t next_seq_ = 0;

@@ -61,6 +61,7 @@ void Fill(const StatusAnswer& from, v1::GetStatusReply* to) {
     one->set_loss(resource.loss);
     one->set_loss_proven(resource.loss_proven);
     one->set_unchecked(resource.unchecked);
+    one->set_failing(resource.failing);
   }
   to->set_live_transactions(from.live);
   to->set_unfinished_transactions(from.unfinished);

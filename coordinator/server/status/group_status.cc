@@ -117,6 +117,9 @@ std::vector<ResourceStatusView> ResourceStatuses(const Node& node,
     resource.identity = entry.identity;
     resource.server = entry.server;
     NoteHistory(node, name, &resource);
+    if (const auto cause = node.streaks().Failing(name, node.now())) {
+      resource.failing = AbortCauseName(*cause);
+    }
     for (const std::string& agent : entry.agents) {
       if (!node.agents().IsLinked(agent)) resource.absent_agents.push_back(agent);
     }

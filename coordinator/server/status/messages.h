@@ -44,6 +44,7 @@ struct ResourceStatusView {
   bool loss_proven = false;
   std::string unchecked{};
   std::vector<std::string> agent_addresses{};
+  std::string failing{};
 };
 struct StatusAnswer {
   std::string cluster;

@@ -38,6 +38,15 @@ void LogDecision(const LiveTransaction& live, const Settle& settle) {
                        {"prepare_ms", Milliseconds(took.prepare)}});
 }
 
+void NoteStreaks(Node& node, const CommitProtocol& core, const Settle& settle) {
+  for (const CommitProtocol::Branch& branch : core.branches()) {
+    const std::string& resource = branch.gid.bqual.resource;
+    if (settle.outcome == Outcome::kCommitted) node.streaks().Committed(resource);
+    if (settle.abort)
+      node.streaks().Aborted(resource, core.gtrid(), settle.abort->cause, node.now());
+  }
+}
+
 void CountSerializable(DriverMetrics& metrics, const Settle& settle) {
   if (!settle.abort) return metrics.serializable_committed.Add();
   const branch::Cause cause = settle.abort->failure.cause;
@@ -57,6 +66,7 @@ void ReportDecision(Node& node, LiveTransaction& live, const Settle& settle) {
   const bool over = settle.outcome == Outcome::kAborted || settle.read_only || settle.one_phase;
   if (over) times.ended = now;
   LogDecision(live, settle);
+  NoteStreaks(node, *live.core, settle);
   if (live.isolation == GlobalIsolation::kSerializable) CountSerializable(node.metrics(), settle);
   const bool asked = IsSet(times.commit_asked) && !settle.one_phase;
   node.metrics().Settled(settle, asked ? std::optional(times.commit_asked) : std::nullopt, now);

@@ -637,6 +637,7 @@ export interface ResourceStatus {
     lossProven: boolean;
     unchecked: string;
     agentAddresses: string[];
+    failing: string;
 }
 export declare const ResourceStatus: Message<ResourceStatus>;
 export interface LogServer {

@@ -706,6 +706,7 @@ exports.ResourceStatus = new codec_js_1.Message('ResourceStatus', [
     [18, 'lossProven', 'bool', 'single'],
     [19, 'unchecked', 'string', 'single'],
     [20, 'agentAddresses', 'string', 'repeated'],
+    [21, 'failing', 'string', 'single'],
 ]);
 exports.LogServer = new codec_js_1.Message('LogServer', [
     [1, 'address', 'string', 'single'],

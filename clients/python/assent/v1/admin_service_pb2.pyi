@@ -673,10 +673,11 @@ class ResolvedBranch(_message.Message):
     def __init__(self, gid: _Optional[str] = ..., act: _Optional[_Union[ResolvedBranch.Act, str]] = ..., why: _Optional[str] = ..., state: _Optional[_Union[_transaction_service_pb2.BranchState, str]] = ..., detail: _Optional[str] = ...) -> None: ...
 
 class ResourceStatus(_message.Message):
-    __slots__ = ["absent_agents", "agent_addresses", "agents", "generation", "identity", "kind", "loss", "loss_proven", "name", "oldest_pending_ms", "oldest_undecided_ms", "pause_reason", "paused_at_ms", "paused_by", "pending_branches", "refused", "server", "standby_agents", "troubles", "unchecked"]
+    __slots__ = ["absent_agents", "agent_addresses", "agents", "failing", "generation", "identity", "kind", "loss", "loss_proven", "name", "oldest_pending_ms", "oldest_undecided_ms", "pause_reason", "paused_at_ms", "paused_by", "pending_branches", "refused", "server", "standby_agents", "troubles", "unchecked"]
     ABSENT_AGENTS_FIELD_NUMBER: _ClassVar[int]
     AGENTS_FIELD_NUMBER: _ClassVar[int]
     AGENT_ADDRESSES_FIELD_NUMBER: _ClassVar[int]
+    FAILING_FIELD_NUMBER: _ClassVar[int]
     GENERATION_FIELD_NUMBER: _ClassVar[int]
     IDENTITY_FIELD_NUMBER: _ClassVar[int]
     KIND_FIELD_NUMBER: _ClassVar[int]
@@ -697,6 +698,7 @@ class ResourceStatus(_message.Message):
     absent_agents: _containers.RepeatedScalarFieldContainer[str]
     agent_addresses: _containers.RepeatedScalarFieldContainer[str]
     agents: int
+    failing: str
     generation: int
     identity: str
     kind: str
@@ -714,7 +716,7 @@ class ResourceStatus(_message.Message):
     standby_agents: _containers.RepeatedScalarFieldContainer[str]
     troubles: _containers.RepeatedCompositeFieldContainer[AgentTrouble]
     unchecked: str
-    def __init__(self, name: _Optional[str] = ..., kind: _Optional[str] = ..., identity: _Optional[str] = ..., server: _Optional[str] = ..., agents: _Optional[int] = ..., pending_branches: _Optional[int] = ..., paused_by: _Optional[str] = ..., pause_reason: _Optional[str] = ..., paused_at_ms: _Optional[int] = ..., troubles: _Optional[_Iterable[_Union[AgentTrouble, _Mapping]]] = ..., oldest_pending_ms: _Optional[int] = ..., oldest_undecided_ms: _Optional[int] = ..., absent_agents: _Optional[_Iterable[str]] = ..., generation: _Optional[int] = ..., refused: _Optional[_Iterable[_Union[AgentTrouble, _Mapping]]] = ..., standby_agents: _Optional[_Iterable[str]] = ..., loss: _Optional[str] = ..., loss_proven: bool = ..., unchecked: _Optional[str] = ..., agent_addresses: _Optional[_Iterable[str]] = ...) -> None: ...
+    def __init__(self, name: _Optional[str] = ..., kind: _Optional[str] = ..., identity: _Optional[str] = ..., server: _Optional[str] = ..., agents: _Optional[int] = ..., pending_branches: _Optional[int] = ..., paused_by: _Optional[str] = ..., pause_reason: _Optional[str] = ..., paused_at_ms: _Optional[int] = ..., troubles: _Optional[_Iterable[_Union[AgentTrouble, _Mapping]]] = ..., oldest_pending_ms: _Optional[int] = ..., oldest_undecided_ms: _Optional[int] = ..., absent_agents: _Optional[_Iterable[str]] = ..., generation: _Optional[int] = ..., refused: _Optional[_Iterable[_Union[AgentTrouble, _Mapping]]] = ..., standby_agents: _Optional[_Iterable[str]] = ..., loss: _Optional[str] = ..., loss_proven: bool = ..., unchecked: _Optional[str] = ..., agent_addresses: _Optional[_Iterable[str]] = ..., failing: _Optional[str] = ...) -> None: ...
 
 class ResumeReply(_message.Message):
     __slots__ = []
