@@ -407,10 +407,8 @@ struct Finding {
 };
 
 struct ProbeReport {
-  std::string server;    // "PostgreSQL 15.18", "MariaDB 10.11.19", "MySQL 9.7.4"
-  std::string identity;  // See Identity().
-  // Identities of the servers that this one has succeeded, with all their prepared branches.
-  std::vector<std::string> predecessors{};
+  std::string server;         // "PostgreSQL 15.18", "MariaDB 10.11.19", "MySQL 9.7.4"
+  std::string identity;       // See Identity().
   uint32_t prepared_max = 0;  // Prepared branches the server can keep; 0: no limit known.
   // A prepared branch stays attached to its session until the session finishes it or ends (MariaDB;
   // MySQL with xa_detach_on_prepare off).

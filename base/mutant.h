@@ -211,6 +211,8 @@ namespace assent {
   X(kUnmarkedIsLocal, "unmarked_is_local")                                                         \
   X(kLoggedEndIgnored, "logged_end_ignored")                                                       \
   X(kLaterRunIgnored, "later_run_ignored")                                                         \
+  X(kCoveredIsCommitted, "covered_is_committed")                                                   \
+  X(kPositionIgnoresMarks, "position_ignores_marks")                                               \
   X(kReaderUnanchored, "reader_unanchored")                                                        \
   /* docs/internals/history.md */                                                                  \
   X(kMarkOnAnyServer, "mark_on_any_server")                                                        \

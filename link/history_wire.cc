@@ -58,6 +58,7 @@ void Fill(const history::Report& from, v1::HistoryChecked* to) {
   to->set_stamp(ToString(from.now));
   to->set_synchronous(from.synchronous);
   to->set_session_positions(from.session_positions);
+  to->set_proof(static_cast<v1::HistoryChecked::Proof>(from.proof));
   if (from.row) Fill(*from.row, to->mutable_row());
   to->set_table_problem(Words(from.table_problem));
   for (const history::Presence one : from.presence) {
@@ -77,6 +78,9 @@ history::Report FromProto(const v1::HistoryChecked& from) {
                          .synchronous = from.synchronous(),
                          .session_positions = from.session_positions(),
                          .table_problem = Words(from.table_problem())};
+  if (v1::HistoryChecked::Proof_IsValid(from.proof())) {
+    report.proof = static_cast<history::Proof>(from.proof());
+  }
   if (from.has_row()) report.row = FromProto(from.row());
   for (const int one : from.presence()) {
     report.presence.push_back(v1::HistoryChecked::Presence_IsValid(one)

@@ -24,6 +24,17 @@ std::string WithGidParameter(std::string check, const Gid& gid) {
   return check;
 }
 
+void AddAnchor(const Kind& kind, const Gid& gid, const BranchTerms& terms, BranchStatements* to) {
+  if (terms.proof == history::Proof::kRow && kind.add_session_anchor != nullptr &&
+      (terms.promotion || HasCompoundPrepare(*to))) {
+    const std::string local_name = terms.promotion ? terms.promotion->local_name : "";
+    kind.add_session_anchor({.gid = gid, .run = terms.run, .local_name = local_name}, terms.anchor,
+                            to);
+  } else if (terms.left_to_agent && !terms.promotion && kind.add_anchor != nullptr) {
+    kind.add_anchor(AnchorSql(gid, terms.anchor), to);
+  }
+}
+
 }  // namespace
 
 void AddPostgresSteps(const Gid& gid, BranchStatements* to) {
@@ -76,17 +87,17 @@ BranchStatements StatementsFor(const Kind& kind, const Gid& gid, const BranchTer
   if (terms.one_phase && statements.prepare_tells && kind.commit_in_one_phase != nullptr) {
     kind.commit_in_one_phase(gid, &statements);
   }
+  if (statements.prepare_tells && kind.add_proof != nullptr) {
+    kind.add_proof(terms.proof, *terms.mark, &statements);
+  }
   if (kind.tag != nullptr) statements.tag = kind.tag(terms.remaining);
   kind.add_steps(gid, &statements);
   if (terms.plans && statements.prepare_tells) {
     steps.prepare_check_plan = WithGidParameter(statements.prepare.front(), gid);
     steps.one_phase_check_plan = WithGidParameter(statements.one_phase_check, gid);
   }
-  if (terms.promotion) {
-    kind.promote(gid, *terms.promotion, &statements);
-  } else if (!terms.anchor.empty() && kind.add_anchor != nullptr) {
-    kind.add_anchor(AnchorSql(gid, terms.anchor), &statements);
-  }
+  if (terms.promotion) kind.promote(gid, *terms.promotion, &statements);
+  if (!terms.anchor.empty()) AddAnchor(kind, gid, terms, &statements);
   if (terms.outbox) kind.add_seal(kind.seal_sql(gid.gtrid, *terms.outbox), &statements);
   return statements;
 }

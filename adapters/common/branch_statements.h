@@ -21,8 +21,10 @@ struct BranchTerms {
   std::optional<Promotion> promotion{};
   // Set if the resource has an outbox: the name of its database, which PostgreSQL does not need.
   std::optional<std::string> outbox{};
-  // Set if the branch may be left to an agent: the database for its anchor (anchor.h).
-  std::string anchor{};
+  history::Proof proof = history::Proof::kNone;
+  std::string run{};           // With `proof`: that of the resource's generation.
+  bool left_to_agent = false;  // The branch then needs an anchor (anchor.h), even without `proof`.
+  std::string anchor{};        // The database for it.
 };
 
 // Released clients parse every field but `steps`, so those texts must not change.

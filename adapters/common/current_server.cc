@@ -15,6 +15,7 @@ uint64_t CurrentServer::Reached(const std::string& instance, bool writable, Mono
       inherited_.reset();
     }
     instance_ = instance;
+    takes_rows_ = false;
     ++generation_;
   }
   latest_ = std::max(latest_, began);

@@ -42,6 +42,11 @@ class CurrentServer {
     return !accepted_.empty() && accepted_ == identity;
   }
 
+  // Whether the agent's own branches are to insert a row as proof of their commit. False until a
+  // history check has examined this run of the server.
+  void set_takes_rows(bool takes) { takes_rows_ = takes; }
+  bool takes_rows() const { return takes_rows_; }
+
   // Once false, it stays false, even if the address returns to that server.
   bool IsCurrent(uint64_t generation) const { return generation == generation_; }
 
@@ -63,6 +68,7 @@ class CurrentServer {
   std::optional<std::set<Gid>> inherited_ GUARDED_BY(mutex_);  // Unset until the first listing.
   std::atomic<uint64_t> generation_ = 1;
   std::atomic<uint64_t> demotions_ = 0;
+  std::atomic<bool> takes_rows_ = false;
   std::atomic<bool> refuses_logins_ = false;
 };
 

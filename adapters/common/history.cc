@@ -14,9 +14,13 @@ std::string RunOf(std::string_view instance) {
   return EncodeBase32(hash, kDigitsOf64Bits);
 }
 
+std::string MarkName(const std::string& resource, uint64_t incarnation, uint32_t group) {
+  return Concat(
+      {resource, ".", EncodeBase32(incarnation, kDigitsOf64Bits), ".", std::to_string(group)});
+}
+
 std::string MarkKey(const std::string& resource, const history::Query& query) {
-  return Concat({"'", resource, ".", EncodeBase32(query.incarnation, kDigitsOf64Bits), ".",
-                 std::to_string(query.group), "'"});
+  return Concat({"'", MarkName(resource, query.incarnation, query.group), "'"});
 }
 
 bool MayWriteMark(const history::Query& query, const history::Report& report) {

@@ -18,7 +18,9 @@ inline constexpr char kMarkTableRemedy[] =
 // A short name for one start of one server. All agents compute the same.
 std::string RunOf(std::string_view instance);
 
-// The primary key of the group's row, as an SQL literal.
+// The primary key of a group's row.
+std::string MarkName(const std::string& resource, uint64_t incarnation, uint32_t group);
+// The same as an SQL literal.
 std::string MarkKey(const std::string& resource, const history::Query& query);
 
 // Whether the query's mark is to be written on the server of this report.

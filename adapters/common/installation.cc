@@ -41,8 +41,9 @@ std::string PostgresInstallation(const InstallationRoles& roles) {
       Concat({"DO $$\nBEGIN\n", PostgresRoleSql(roles.app), PostgresRoleSql(roles.agent),
               PostgresRoleSql(roles.publisher, " IN ROLE " + roles.app), "END $$"});
   return ScriptOf({std::string(kCheckPublications), creation}) + ScriptOf(PostgresMarkTableSql()) +
-         ScriptOf(PostgresOrderTableSql()) +
+         ScriptOf(PostgresCommitTableSql()) + ScriptOf(PostgresOrderTableSql()) +
          ScriptOf({GrantTo(roles.agent, Concat({"INSERT, UPDATE ON ", kPostgresMarkTable})),
+                   GrantTo(roles.agent, Concat({"DELETE ON ", kPostgresCommitTable})),
                    GrantTo(roles.agent, Concat({"DELETE ON ", kPostgresOrderTable}))});
 }
 

@@ -80,6 +80,7 @@ constexpr std::array<Kind, 3> kKinds{{
      .later_evidence = LaterPostgresEvidence,
      .read_position = ReadPostgresPosition,
      .commit_in_one_phase = PostgresCommitsInOnePhase,
+     .add_proof = AddProofOnPostgres,
      .manual_sql =
          [](const Gid& gid) {
            const BranchStatements steps = PostgresStatements(gid);
@@ -108,6 +109,7 @@ constexpr std::array<Kind, 3> kKinds{{
      .needs_local_name = true,
      .promote = PromoteOnXa,
      .add_anchor = AnchorOnMariadb,
+     .add_session_anchor = AnchorSessionOnMariadb,
      .seal_sql = XaSealSql,
      .add_seal = SealOnMariadb},
     {.name = "mysql",

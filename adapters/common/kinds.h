@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "base/ids.h"
+#include "base/types/history.h"
 
 namespace assent::adapters {
 
@@ -101,6 +102,8 @@ struct ManualSql {
   std::string rollback;
 };
 
+struct SessionAnchor;
+
 struct Kind {
   std::string_view name;  // In configuration and in the protocols.
   // The display name, which is also the prefix of ProbeReport::server.
@@ -137,6 +140,8 @@ struct Kind {
   // Adds the statements of a one-phase commit. Call it after vote_itself and require_finishable.
   // Null: the database keeps no evidence of such a commit.
   void (*commit_in_one_phase)(const Gid& gid, BranchStatements* to) = nullptr;
+  // Makes the check that returns the token leave this proof. Call it after commit_in_one_phase.
+  void (*add_proof)(history::Proof proof, const SessionMark& mark, BranchStatements* to) = nullptr;
   ManualSql (*manual_sql)(const Gid& gid) = nullptr;
   // BranchStatements::tag for a branch with this much time left. Null: agents need no tag.
   std::vector<std::string> (*tag)(std::chrono::nanoseconds remaining) = nullptr;
@@ -149,6 +154,10 @@ struct Kind {
   // Adds AnchorSql to the complete statements. Null: the database needs no anchor, or can't skip it
   // for a user without the privilege.
   void (*add_anchor)(const std::string& sql, BranchStatements* to) = nullptr;
+  // Adds an anchor that names the session instead, for a client that does not parse the statements.
+  // The branch must be promoted, or have a compound `prepare`. Null: as above.
+  void (*add_session_anchor)(const SessionAnchor& anchor, const std::string& database,
+                             BranchStatements* to) = nullptr;
 
   // For a database with an outbox: the statement that precedes PREPARE, and its place in the
   // complete statements.

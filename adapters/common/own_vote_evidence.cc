@@ -83,6 +83,17 @@ std::optional<std::string> ReadPostgresPosition(std::string_view token, std::str
   return std::to_string(*timeline) + ":" + std::to_string(uint64_t{*high} << 32U | *low);
 }
 
+std::optional<std::string> TakePositionBeforePrepare(std::string* evidence) {
+  const size_t end = std::min(evidence->find(' '), evidence->size());
+  const size_t plus = evidence->find('+');
+  if (!evidence->starts_with("xid=") || plus >= end) return std::nullopt;
+  const std::string token = evidence->substr(plus + 1, end - plus - 1);
+  evidence->erase(plus, end - plus);
+  std::optional<std::string> position = ReadPostgresPosition(token, evidence);
+  if (position) std::ranges::replace(*position, ':', kBeforePrepare);
+  return position;
+}
+
 std::optional<std::string> ReadMariadbPosition(std::string_view token, std::string* evidence) {
   constexpr size_t kGtidBytesMax = 42;
   if (!token.starts_with(kGtidTokenPrefix)) return std::nullopt;

@@ -19,6 +19,12 @@ std::string LaterPostgresEvidence(const std::string& evidence);
 std::string LaterMariadbEvidence(const std::string& evidence);
 std::string LaterMysqlEvidence(const std::string& evidence);
 
+// Replaces the colon in a position that precedes PREPARE. Older agents ignore such a position.
+inline constexpr char kBeforePrepare = '<';
+// Removes the position that AddProofOnPostgres has added to the xid, and returns it as
+// history::Stamp::position.
+std::optional<std::string> TakePositionBeforePrepare(std::string* evidence);
+
 // The values of Kind::read_position.
 std::optional<std::string> ReadPostgresPosition(std::string_view token, std::string* evidence);
 std::optional<std::string> ReadMariadbPosition(std::string_view token, std::string* evidence);

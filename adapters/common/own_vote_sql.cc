@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "adapters/common/own_vote_evidence.h"
+#include "adapters/common/tables.h"
 #include "adapters/common/xid.h"
 #include "base/concat.h"
 
@@ -12,6 +13,8 @@ namespace assent::adapters {
 namespace {
 
 constexpr std::string_view kPostgresMark = "current_setting('assent.mark', true)";
+
+constexpr std::string_view kXidSql = "pg_current_xact_id())";  // As PostgresToken writes it.
 
 constexpr std::string_view kIsWritableSql = "CONCAT(@@global.read_only) IN ('0', 'OFF')";
 
@@ -83,16 +86,27 @@ void PostgresVotesItself(const Gid& gid, const SessionMark& mark, BranchStatemen
   }
 }
 
+// With a position, the token becomes "<xid>+<lsn>". A successor that has received the position has
+// seen the xid in every change of the branch, and never assigns it again. The xid's status there is
+// therefore that of the branch.
+void AddProofOnPostgres(history::Proof proof, const SessionMark& mark, BranchStatements* to) {
+  std::string& check = to->prepare.front();
+  if (proof == history::Proof::kRow) {
+    check += Concat({", ", kPostgresNoteCommit});
+  } else if (proof == history::Proof::kPosition && mark.use == PositionUse::kNone) {
+    check.insert(check.find(kXidSql) + kXidSql.size(), " || '+' || pg_current_wal_insert_lsn()");
+  }
+}
+
 // The token becomes "<xid>@<run>". A session reads the run once, which is slow before
 // PostgreSQL 15. COMMIT alone would also succeed in a failed transaction or outside of one, and
 // might not wait for the disk. The xid's status does not show whether a standby has the commit.
 void PostgresCommitsInOnePhase(const Gid& gid, BranchStatements* to) {
-  constexpr std::string_view kToken = "pg_current_xact_id())";
   std::string& check = to->one_phase_check = to->prepare.front();
   if (const size_t at = check.find(kWaitsForStandby); at != std::string::npos) {
     check.replace(at, kWaitsForStandby.size(), kNoStandby);
   }
-  check.insert(check.find(kToken) + kToken.size(),
+  check.insert(check.find(kXidSql) + kXidSql.size(),
                Concat({" || '@' || coalesce(nullif(current_setting('assent.run', "
                        "true), ''), set_config('assent.run', ",
                        kPostgresRunSql, ", false))"}));

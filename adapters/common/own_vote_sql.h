@@ -16,6 +16,9 @@ void MysqlVotesItself(const Gid& gid, const SessionMark& mark, BranchStatements*
 // Whether MariadbVotesItself has made `prepare` one compound statement.
 bool HasCompoundPrepare(const BranchStatements& statements);
 
+// See Kind::add_proof.
+void AddProofOnPostgres(history::Proof proof, const SessionMark& mark, BranchStatements* to);
+
 // See Kind::commit_in_one_phase.
 void PostgresCommitsInOnePhase(const Gid& gid, BranchStatements* to);
 

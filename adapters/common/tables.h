@@ -22,6 +22,26 @@ inline std::vector<std::string> PostgresMarkTableSql() {
           Concat({"GRANT SELECT ON ", kPostgresMarkTable, " TO PUBLIC"})};
 }
 
+inline constexpr char kPostgresCommitTable[] = "assent_history.commits";
+inline constexpr char kPostgresNoteCommit[] = "assent_history.note_commit()";
+
+// For a server without WAL positions. The function returns NULL. The table has no key, because a
+// restored dump may contain the xids of another server.
+inline std::vector<std::string> PostgresCommitTableSql() {
+  return {Concat({"CREATE TABLE IF NOT EXISTS ", kPostgresCommitTable,
+                  " (xid xid8 NOT NULL, run timestamptz NOT NULL, written timestamptz NOT NULL)"}),
+          Concat({"ALTER TABLE ", kPostgresCommitTable, " REPLICA IDENTITY FULL"}),
+          Concat({"GRANT SELECT ON ", kPostgresCommitTable, " TO PUBLIC"}),
+          Concat({"CREATE OR REPLACE FUNCTION ", kPostgresNoteCommit,
+                  " RETURNS text LANGUAGE plpgsql SECURITY DEFINER"
+                  " SET search_path = pg_catalog, pg_temp AS $$ BEGIN"
+                  " IF current_setting('transaction_read_only') = 'off' THEN INSERT INTO ",
+                  kPostgresCommitTable,
+                  " VALUES (pg_current_xact_id(), pg_postmaster_start_time(), clock_timestamp());"
+                  " END IF; RETURN NULL; END $$"}),
+          Concat({"GRANT EXECUTE ON FUNCTION ", kPostgresNoteCommit, " TO PUBLIC"})};
+}
+
 inline std::vector<std::string> PostgresOrderTableSql() {
   return {"CREATE SCHEMA IF NOT EXISTS assent_guard",
           Concat({"CREATE UNLOGGED TABLE IF NOT EXISTS ", kPostgresOrderTable,

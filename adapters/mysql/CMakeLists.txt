@@ -9,11 +9,11 @@ add_library(assent_mysql STATIC
   crash/local_recovery.cc crash/logged_endings.cc crash/replica_check.cc crash/replica_watch.cc
   doctor/examine.cc doctor/probe.cc doctor/rights.cc doctor/setup.cc doctor/replication_hazards.cc
   finish/app_session.cc finish/detached.cc finish/finish.cc finish/finish_memory.cc
-  finish/finish_session.cc finish/inspect.cc finish/look_up.cc finish/origin.cc
+  finish/finish_session.cc finish/inspect.cc finish/look_up.cc finish/names_cleanup.cc finish/origin.cc
   finish/server_watch.cc finish/listing.cc finish/local_names.cc finish/witness.cc
   locks/lock_waits.cc locks/open_sessions.cc locks/detached_holders.cc locks/metadata_waits.cc
   replication/gtid.cc replication/identity.cc replication/history.cc replication/position.cc
-  replication/primary.cc replication/replica.cc replication/succession.cc
+  replication/primary.cc replication/replica.cc
   sql/arithmetic.cc sql/lexer.cc sql/screening.cc sql/values.cc sql/typed_sql.cc)
 add_library(assent::mysql ALIAS assent_mysql)
 target_include_directories(assent_mysql PUBLIC ${PROJECT_SOURCE_DIR})

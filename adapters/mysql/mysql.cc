@@ -75,8 +75,7 @@ class MysqlResourceManager final : public ResourceManager {
     auto opened = Open();
     if (auto* error = std::get_if<WorkError>(&opened)) return ToStatus(*error);
     IdentityReader reader(options_);
-    auto report = RunProbe(*std::get<std::unique_ptr<Connection>>(opened), reader,
-                           memory_->succession, options_);
+    auto report = RunProbe(*std::get<std::unique_ptr<Connection>>(opened), reader, options_);
     if (report.ok()) AddSeenFindings(&*report);
     return report;
   }
@@ -116,8 +115,8 @@ class MysqlResourceManager final : public ResourceManager {
       opened = Connection::Open(without_database, Purpose::kFinish);
     }
     if (auto* error = std::get_if<WorkError>(&opened)) return ToStatus(*error);
-    auto examined = mysql::Examine(std::get<std::unique_ptr<Connection>>(std::move(opened)),
-                                   memory_->succession, limited, refused);
+    auto examined =
+        mysql::Examine(std::get<std::unique_ptr<Connection>>(std::move(opened)), limited, refused);
     if (examined.ok()) AddSeenFindings(&examined->report);
     if (examined.ok() && !options_.witness) {
       examined->report.findings.push_back(

@@ -9,7 +9,7 @@ add_library(assent_postgres STATIC
   doctor/examine.cc doctor/probe.cc doctor/setup.cc
   finish/finish_session.cc finish/inspect.cc finish/look_up.cc finish/one_phase.cc
   locks/lock_waits.cc locks/locks.cc locks/open_sessions.cc
-  replication/history.cc replication/vote_positions.cc
+  replication/commit_rows.cc replication/history.cc replication/vote_positions.cc
   sql/classify.cc sql/evidence.cc sql/owner.cc sql/result.cc sql/session_traces.cc sql/statement.cc
   sql/values.cc sql/wal_access.cc)
 add_library(assent::postgres ALIAS assent_postgres)

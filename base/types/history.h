@@ -14,7 +14,7 @@ namespace assent::history {
 struct Mark {
   uint64_t number = 0;    // Increases over all generations. 0: no mark.
   uint64_t branches = 0;  // It covers this many of the resource's committed branches,
-  uint64_t epoch = 0;     // and every transaction before this gtrid.
+  uint64_t epoch = 0;     // and every transaction before this gtrid has ended there.
   uint64_t seq = 0;
   bool operator==(const Mark&) const = default;
 };
@@ -25,6 +25,13 @@ struct Stamp {
   std::string position{};  // In the server's log, at or after the PREPARE. Empty: unknown.
   bool operator==(const Stamp&) const = default;
 };
+
+// Whether `text` has the form that adapters give a run.
+inline bool IsRun(std::string_view text) {
+  constexpr size_t kRunBytes = 13;
+  return text.size() == kRunBytes &&
+         text.find_first_not_of("0123456789abcdefghijklmnopqrstuvwxyz") == std::string_view::npos;
+}
 
 // Clients carry a stamp at the end of the evidence in a ticket.
 inline constexpr std::string_view kStampKey = " run=";
@@ -69,6 +76,16 @@ enum class Presence : uint8_t {
   kReceived = 2,  // The server has replicated this position from its predecessor.
   kMissing = 3,
   kRolledBack = 4,  // Its transaction id is aborted, even if the server has received its PREPARE.
+  kCommitted = 5,   // The row that the branch wrote is committed.
+  kNoRow = 6,       // As kUnknown, on a server that keeps no trace of a rollback.
+};
+
+// The proof of its commit that a branch can leave without a further round trip. The numbers are
+// those of assent.v1.HistoryChecked.Proof.
+enum class Proof : uint8_t {
+  kNone = 0,
+  kPosition = 1,  // The session reads the log's position just before PREPARE.
+  kRow = 2,       // The branch inserts a row.
 };
 
 struct Query {
@@ -96,8 +113,9 @@ struct Report {
   bool same_database = false;  // As Query::identity. MySQL's identity changes at a failover.
   std::string server{};        // Stays the same when the server restarts, but not at a failover.
   Stamp now{};
-  bool synchronous = false;          // Commits wait for a replica.
-  bool session_positions = false;    // Sessions may vote for themselves with a position.
+  bool synchronous = false;        // Commits wait for a replica.
+  bool session_positions = false;  // Sessions may vote for themselves with a position.
+  Proof proof = Proof::kNone;
   std::optional<Mark> row{};         // After the write. Unset: the agent may not read the table.
   std::string table_problem{};       // Why marks can't be stored.
   std::string table_remedy{};        // Not sent over links.

@@ -20,6 +20,7 @@ struct OpenSession {
   std::chrono::milliseconds idle{0};  // Since its last statement ended.
   std::string command{};              // The SQL with which an administrator ends the session.
   std::string local_name{};           // With `gid`, if the branch is promoted.
+  bool of_resource = false;           // With `tagged`: no other resource uses this database.
 };
 
 }  // namespace assent::branch

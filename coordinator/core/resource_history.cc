@@ -112,7 +112,8 @@ void Histories::Add(const Decision& decision) {
     history.recent.push_back(
         {{decision.gtrid, branch.bqual},
          branch.evidence.size() <= kKeptEvidenceBytesMax ? branch.evidence : "",
-         branch.stamp});
+         branch.stamp,
+         history.previous.row.number});
     if (history.IsLate(history.branches)) history.last_late = history.branches;
   }
 }

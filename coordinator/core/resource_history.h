@@ -45,7 +45,11 @@ struct RecentBranch {
   Gid gid;
   std::string evidence;
   history::Stamp stamp;
-  bool operator==(const RecentBranch&) const = default;
+  // The older of the last two marks at the decision. Snapshots omit it; 0: unknown.
+  uint64_t mark = 0;
+  bool operator==(const RecentBranch& other) const {
+    return gid == other.gid && evidence == other.evidence && stamp == other.stamp;
+  }
 };
 
 struct ResourceHistory {

@@ -43,6 +43,11 @@ class AbandonedSessions::Sample {
     if (named != open_.end() && named->second.MayOwn(began, seen)) return true;
     return session.tagged && unplaced_.MayOwn(began, seen);
   }
+  // The same regardless of times.
+  bool MayEverBeOpen(const OpenSession& session) const {
+    const MonotonicTime never = MonotonicTime::max();
+    return open_.contains(session.id) || std::min(unplaced_.ordinary, unplaced_.promoted) < never;
+  }
   bool IsNameOpen(const std::string& local_name) const { return open_names_.contains(local_name); }
 
  private:
@@ -97,7 +102,9 @@ void AbandonedSessions::Confirm(const Gid& gid) {
 }
 
 void AbandonedSessions::Missed(MonotonicTime from, MonotonicTime now) {
-  missed_ = Period{missed_ ? std::min(missed_->from, from) : from, now};
+  if (!missed_) missed_ = Period{from, now};
+  missed_->from = std::min(missed_->from, from);
+  missed_->to = now;
 }
 
 std::optional<std::vector<AbandonedSessions::Holder>> AbandonedSessions::Begin(MonotonicTime now) {
@@ -152,6 +159,13 @@ AbandonedSessions::Verdict AbandonedSessions::Found(MonotonicTime now,
     const bool predates_abort = suspect != nullptr && earliest < suspect->last;
     const bool was_missed =
         missed_ && missed_->from - kAgeError <= began && earliest <= missed_->to + kAgeError;
+    if (session.of_resource && missed_ && missed_->term_ended >= earliest) {
+      missed_is_open = true;
+      if (session.idle >= kIdleMax && seen < now && !sample.MayEverBeOpen(session)) {
+        verdict.end.push_back(session);
+        continue;
+      }
+    }
     if (predates_abort) still_held.insert(suspect->holder.gid);
     missed_is_open = missed_is_open || was_missed;
     if ((predates_abort || was_missed) && !may_be_open && session.idle >= kIdleMax) {

@@ -47,6 +47,8 @@ class AbandonedSessions {
   void Confirm(const Gid& gid);
   // Branches that began in this period may have been aborted without any of these calls.
   void Missed(MonotonicTime from, MonotonicTime now);
+  // Call it after Missed if a term has ended, and with it branches that no leader has listed.
+  void TermEnded() { missed_->term_ended = missed_->to; }
 
   // Null if the branch is not watched.
   const Holder* HolderOf(const Gid& gid) const {
@@ -71,6 +73,7 @@ class AbandonedSessions {
   struct Period {
     MonotonicTime from;
     MonotonicTime to;
+    std::optional<MonotonicTime> term_ended{};
   };
   class Sample;
 

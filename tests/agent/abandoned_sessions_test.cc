@@ -37,8 +37,11 @@ class AbandonedSessionsTest : public testing::Test {
     return "nothing";
   }
   void Add(const std::string& id, bool tagged, int age = 1) {
-    sessions_.push_back(
-        {.id = id, .tagged = tagged, .locks_rows = true, .age = std::chrono::seconds(age)});
+    sessions_.push_back({.id = id,
+                         .tagged = tagged,
+                         .locks_rows = true,
+                         .age = std::chrono::seconds(age),
+                         .of_resource = tagged});
   }
 
   MonotonicTime now_ = MonotonicTime() + std::chrono::hours(1);
@@ -199,6 +202,35 @@ TEST_F(AbandonedSessionsTest, ReportsOnlyTransactionsOfAMissedPeriod) {
   Add("7", false, 3);
   watch_.Missed(now_ - std::chrono::seconds(5), now_);
   EXPECT_EQ(Run(60), "report 7 after 10");
+}
+
+TEST_F(AbandonedSessionsTest, EndsAnUnlistedTaggedSessionOnlyAfterItsTermHasEnded) {
+  Add("7", true, 0);
+  watch_.Missed(now_, now_);
+  EXPECT_EQ(Run(60), "report 7 after 10");
+  watch_.Missed(now_, now_);
+  watch_.TermEnded();
+  sessions_[0].of_resource = false;
+  EXPECT_EQ(Run(60), "report 7 after 2") << "it may belong to another cluster";
+  sessions_[0].of_resource = true;
+  EXPECT_EQ(Run(60), "end 7 after 2");
+}
+
+TEST_F(AbandonedSessionsTest, AnEndedTermSparesUndecidedLaterAndBusySessions) {
+  Add("6", true, 30);  // Its group has kept its leader, and it is older than the agent.
+  open_ = {On("6", 1)};
+  watch_.Missed(now_, now_);
+  watch_.TermEnded();
+  EXPECT_EQ(Run(5), "nothing");
+  Add("7", true, 0);
+  EXPECT_EQ(Run(60), "nothing");
+  sessions_.clear();
+  open_.clear();
+  Add("8", true, 0);
+  idle_ = false;
+  watch_.Missed(now_, now_);
+  watch_.TermEnded();
+  EXPECT_EQ(Run(60), "nothing");
 }
 
 TEST_F(AbandonedSessionsTest, AnAgeThatIsRoundedDownDoesNotHideAMissedTransaction) {

@@ -117,21 +117,6 @@ TEST_F(TroubleTest, StandbyIsATransientErrorWhateverItsOtherFindings) {
   EXPECT_TRUE(OpensOnceAgain());
 }
 
-TEST_F(TroubleTest, AnotherServerIsServedIfItHasTakenOver) {
-  adapters::ProbeReport report{.server = "Fake 1.0", .identity = "fake-1"};
-  report.findings = {
-      {.fatal = true, .name = "read_only", .value = "1", .remedy = "give the primary's address"}};
-  database_.SetReport(report);
-  StartAgent();
-  EXPECT_TRUE(test_support::WaitUntil(
-      [this] { return TryOpen().error_message().find("read_only") != std::string::npos; }));
-  report.identity = "fake-2";
-  report.findings.clear();
-  report.predecessors = {"fake-0", "fake-1"};
-  database_.SetReport(report);
-  EXPECT_TRUE(OpensOnceAgain());
-}
-
 TEST_F(TroubleTest, AServerWithOtherDataIsNotServed) {
   adapters::ProbeReport report{.server = "Fake 1.0", .identity = "fake-1"};
   report.findings = {

@@ -40,7 +40,7 @@ class Campaign:
         FAULTS[fault](self)
         first_findings = self.resume()
         self.settle()
-        summary = self.check(first_findings, restored=fault == "restore")
+        summary = self.check(first_findings, fault)
         self.repair()
         return summary
 
@@ -80,7 +80,7 @@ class Campaign:
 
         bed.expect("all transactions have ended", settled)
 
-    def check(self, first_findings: Dict[str, str], restored: bool) -> str:
+    def check(self, first_findings: Dict[str, str], fault: str) -> str:
         bed = self.bed
         torn = {self.traffic.gtrid_of(entry): entry for entry in bed.differences()}
         listed, findings = bed.torn(), bed.findings()
@@ -88,9 +88,12 @@ class Campaign:
         assert not unlisted, f"torn, but not listed: {unlisted}; {findings}"
         # A backup also lacks later losses. Assent can't know that `repair` has undone them.
         self.torn_since_backup.update(torn)
-        lost = self.torn_since_backup if restored else set(torn)
-        intact = [gtrid for gtrid, kind in listed.items() if kind == "lost" and gtrid not in lost]
-        assert not intact, f"listed as lost, but intact: {intact}; {findings}"
+        lost = self.torn_since_backup if fault == "restore" else set(torn)
+        exact = {"lost"}
+        if fault == "lossy_failover":  # MySQL is exact only if it has one of the last two marks.
+            exact |= {"in_period"} if bed.kind == "mysql" else {"in_period", "unproven"}
+        intact = {one: kind for one, kind in listed.items() if kind in exact and one not in lost}
+        assert not intact, f"listed, but intact: {intact}; {findings}"
         if torn:
             assert LOSSES & set(first_findings), f"served without a finding: {first_findings}"
             assert LOSSES & set(findings) and bed.health()["state"] in ("problem", "unknown")
@@ -226,7 +229,7 @@ class Campaign:
         bed, host = self.bed, self.bed.primary
         self.may_lose = True
         position = host.database.position()
-        if self.choose("the host is lost") or bed.kind == "mysql":
+        if self.choose("the host is lost"):
             self.remove_primary()
         host.database.restore(bed.backup)
         bed.standby.database.stop()

@@ -3,6 +3,7 @@ nothing, which the servers can't tell from a frozen process or a lost host."""
 import os
 import time
 import unittest
+import uuid
 from contextlib import closing
 from typing import Any, Optional
 
@@ -40,12 +41,18 @@ class Application:
         return cursor
 
     def begin(self, timeout_ms: int = HOUR_MS, tag: bool = True,
-              named: Optional[str] = None) -> "Application":
+              named: Optional[str] = None, **app_held: Any) -> "Application":
         self.begun = self.bed.begin("", timeout_ms=timeout_ms, branches=[
-            {"resource": "bank", "app_held": {"connection_id": named or self.id}}])
+            {"resource": "bank", "app_held": {"connection_id": named or self.id, **app_held}}])
         self.sql = self.begun.branches[0].statements
-        self.run(*self.sql.begin, *(self.sql.tag if tag else ()), self.lock_sql)
+        self.run(*self.sql.begin, *self.sql.steps.promote, *(self.sql.tag if tag else ()), self.lock_sql)
         return self
+
+    def promote(self, **options: Any) -> "Application":
+        """MariaDB and MySQL only."""
+        name = uuid.uuid4().hex
+        self.run(f"XA START '{name}','bank',1095978572")
+        return self.begin(promoted=True, local_name=name, **options)
 
     def abort(self, roll_back: bool = False) -> "Application":
         if roll_back:
@@ -109,7 +116,7 @@ class Faults(Sessions):
         stuck.wait_until_free()
 
     def test_branch_that_no_agent_heard_of_is_reported(self) -> None:
-        stuck = Application(self.bed).begin(named="999999")
+        stuck = Application(self.bed).begin(named="999999", tag=False)
         self.bed.node.stop()
         self.bed.node.start()
         self.bed.wait_until_ready()
@@ -151,6 +158,15 @@ class Faults(Sessions):
 
 
 class OnlyPostgresql(Sessions):
+    def test_tagged_branch_that_no_agent_heard_of_is_ended(self) -> None:
+        stuck = Application(self.bed).begin(named="999999")
+        self.bed.node.stop()
+        self.bed.node.start()
+        self.bed.wait_until_ready()
+        undecided = Application(self.bed).begin()
+        stuck.wait_until_free()
+        self.assertFalse(undecided.is_free())
+
     def test_untagged_session_is_only_reported(self) -> None:
         self.follow_finding(Application(self.bed).begin(tag=False).abort())
 
@@ -206,6 +222,23 @@ class MariadbSample(Sample):
 
 class MariadbFaults(Faults):
     kind = "mariadb"
+
+    def test_anchors_name_the_sessions_that_no_agent_heard_of(self) -> None:
+        current = {"named": "999999", "mark": "m", "positions": True}
+        self.bed.transfer_and_mark()
+        prepared, promoted = Application(self.bed), Application(self.bed)
+        self.bed.primary.agent.stop()
+        prepared.begin(**{**current, "named": prepared.id})
+        prepared.run(prepared.sql.mark, *prepared.sql.prepare)
+        promoted.promote(**current)
+        self.bed.node.stop()
+        self.bed.node.start()
+        self.bed.primary.agent.start()
+        self.bed.transfer_and_mark()
+        undecided = Application(self.bed).promote(**current)
+        for stuck in prepared, promoted:
+            stuck.wait_until_free()
+        self.assertFalse(undecided.is_free())
 
     def test_attached_prepared_branch_is_rolled_back(self) -> None:
         stuck = Application(self.bed).begin()

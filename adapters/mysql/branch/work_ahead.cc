@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "adapters/common/anchor.h"
 #include "adapters/common/commit_order.h"
 #include "adapters/mysql/branch/routines.h"
 #include "adapters/mysql/branch/spatial_reads.h"
@@ -69,7 +70,9 @@ std::optional<WorkError> MysqlWorkSession::StartAhead(const Announced& work,
   if (bindings.empty()) return std::nullopt;
   std::vector<Value> verbs = {"XA START " + LiteralOf()};
   if (ordered_) verbs.emplace_back(InnodbOrderSql(gid_));  // A routine has no savepoints.
-  for (std::string& verb : StepsToPrepare()) verbs.emplace_back(std::move(verb));
+  const std::string anchor =
+      TakesRows() ? OptionalStatement(AnchorSql(gid_, options_.database)) : "";
+  for (std::string& verb : StepsToPrepare(anchor)) verbs.emplace_back(std::move(verb));
   Ahead ahead{.begun = std::chrono::steady_clock::now(), .statements = bindings.size()};
   Progress& progress = ahead.progress;
   {

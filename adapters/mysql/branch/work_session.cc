@@ -117,8 +117,6 @@ std::optional<WorkError> MysqlWorkSession::SetUp(const std::string& defaults_bef
     if (auto unfit = AsWorkError(WhyNotPrimaryForWork(*connection_), Cause::kNotPrimary))
       return unfit;
   }
-  if (auto unfit = AsWorkError(memory_->succession.WhyNot(*connection_), Cause::kUnavailable))
-    return unfit;
   auto evidence = identity_.ReadEvidence(*connection_);
   if (!evidence.ok()) {
     // Without the identity, a vote has no evidence with which to interpret a later absence.
@@ -507,13 +505,18 @@ PrepareAnswer MysqlWorkSession::VoteNo(WorkError error) {
   return PrepareAnswer{.vote = Vote::kNo, .error = std::move(error)};
 }
 
-std::vector<std::string> MysqlWorkSession::StepsToPrepare() const {
+std::vector<std::string> MysqlWorkSession::StepsToPrepare(const std::string& anchor) const {
   std::vector<std::string> statements;
   if (ordered_ && read_only_) statements.emplace_back("ROLLBACK TO assent_reader");
   if (options_.witness) statements.push_back(WriteWitness(options_.database, gid_));
+  if (!anchor.empty()) statements.push_back(anchor);
   statements.push_back("XA END " + LiteralOf());
   statements.push_back("XA PREPARE " + LiteralOf());
   return statements;
+}
+
+bool MysqlWorkSession::TakesRows() const {
+  return options_.current_server != nullptr && options_.current_server->takes_rows();
 }
 
 std::optional<WorkError> MysqlWorkSession::EndAndPrepare() {
@@ -521,12 +524,14 @@ std::optional<WorkError> MysqlWorkSession::EndAndPrepare() {
   if (ahead_ && ahead_->prepare) {
     error = ahead_->progress.error;
   } else {
+    const std::string anchor = AnchorSql(gid_, options_.database);
+    const bool proves = TakesRows();
     // The table is optional. After an error that ends the branch, XA END fails too.
-    if (!has_written_ && !options_.witness && !ordered_) {
-      (void)connection_->Run(AnchorSql(gid_, options_.database));
+    if (!proves && !has_written_ && !options_.witness && !ordered_) {
+      (void)connection_->Run(anchor);
     }
     connection_->tracked().gtid.clear();
-    error = RunWhileWritable(*connection_, StepsToPrepare());
+    error = RunWhileWritable(*connection_, StepsToPrepare(proves ? OptionalBlock(anchor) : ""));
   }
   if (!error) return RetireIfDemoted();
   std::string doing = "XA END and XA PREPARE " + LiteralOf();
@@ -578,7 +583,6 @@ PrepareAnswer MysqlWorkSession::Prepare() {
   // undone failed statement, a deadlock victim, another gid, and no branch at all.) XA RECOVER
   // would cost a privilege and a round trip, and add no information.
   const std::string gtid = connection_->tracked().gtid;
-  memory_->succession.Prepared(gtid, gid_);
   if (AttachedWhenPrepared()) {
     state_ = State::kPrepared;
   } else {

@@ -155,7 +155,8 @@ class MysqlWorkSession final : public WorkSession {
   // Ends the branch's use of the session, which is then free for another.
   void BranchOver();
   std::optional<WorkError> Begin(const StartOptions& options);
-  std::vector<std::string> StepsToPrepare() const;
+  bool TakesRows() const;  // See CurrentServer::takes_rows.
+  std::vector<std::string> StepsToPrepare(const std::string& anchor) const;
   std::optional<WorkError> EndAndPrepare();
   PrepareAnswer VoteNo(WorkError error);
   std::string LiteralOf() const;

@@ -218,11 +218,10 @@ Status CheckKeepalives(Connection& connection, ProbeReport* report) {
 
 }  // namespace
 
-Result<Examination> Examine(std::unique_ptr<Connection> connection, Succession& succession,
-                            const ConnectOptions& options,
+Result<Examination> Examine(std::unique_ptr<Connection> connection, const ConnectOptions& options,
                             const std::optional<WorkError>& refused) {
   IdentityReader identity(options);
-  Result<ProbeReport> report = RunProbe(*connection, identity, succession, options);
+  Result<ProbeReport> report = RunProbe(*connection, identity, options);
   if (!report.ok()) return report.status();
   Examination examined{.report = *std::move(report)};
   if (refused) {

@@ -5,14 +5,13 @@
 #include <optional>
 
 #include "adapters/mysql/connection/connection.h"
-#include "adapters/mysql/replication/succession.h"
 #include "adapters/resource_manager.h"
 
 namespace assent::adapters::mysql {
 
 // See ResourceManager::Examine. `connection` has Purpose::kFinish and was opened with `options`,
 // whose timeouts apply to each step. `refused`: why the connection has no default database.
-Result<Examination> Examine(std::unique_ptr<Connection> connection, Succession& succession,
-                            const ConnectOptions& options, const std::optional<WorkError>& refused);
+Result<Examination> Examine(std::unique_ptr<Connection> connection, const ConnectOptions& options,
+                            const std::optional<WorkError>& refused);
 
 }  // namespace assent::adapters::mysql

@@ -203,7 +203,7 @@ Status FindMessageRoutines(Connection& connection, const ConnectOptions& options
 }  // namespace
 
 Result<ProbeReport> RunProbe(Connection& connection, IdentityReader& identity,
-                             Succession& succession, const ConnectOptions& options) {
+                             const ConnectOptions& options) {
   auto read = connection.Query(
       "SHOW GLOBAL VARIABLES WHERE Variable_name IN ('innodb_flush_log_at_trx_commit', 'log_bin', "
       "'sync_binlog', 'binlog_format', 'read_only', 'super_read_only', 'wsrep_on', "
@@ -273,18 +273,6 @@ Result<ProbeReport> RunProbe(Connection& connection, IdentityReader& identity,
          .remedy = "use the server's own address: a proxy such as ProxySQL or MaxScale may route "
                    "an XA statement to another session or server"});
   }
-
-  auto why_not = succession.WhyNot(connection);
-  if (auto* error = std::get_if<SqlError>(&why_not)) {
-    return Lost("identifying the server", *error);
-  }
-  if (auto& other = std::get<std::optional<std::string>>(why_not)) {
-    report.findings.push_back({.fatal = true,
-                               .name = "server_uuid",
-                               .value = connection.facts().server_uuid,
-                               .remedy = *std::move(other)});
-  }
-  report.predecessors = succession.Predecessors();
 
   auto name = identity.Read(connection);
   if (name.ok()) {

@@ -3,13 +3,12 @@
 
 #include "adapters/mysql/connection/connection.h"
 #include "adapters/mysql/replication/identity.h"
-#include "adapters/mysql/replication/succession.h"
 #include "adapters/resource_manager.h"
 
 namespace assent::adapters::mysql {
 
 // UNAVAILABLE if the connection is lost meanwhile.
 Result<ProbeReport> RunProbe(Connection& connection, IdentityReader& identity,
-                             Succession& succession, const ConnectOptions& options);
+                             const ConnectOptions& options);
 
 }  // namespace assent::adapters::mysql

@@ -4,7 +4,6 @@
 #include <chrono>
 #include <utility>
 
-#include "adapters/common/current_server.h"
 #include "adapters/common/promoted_names.h"
 #include "adapters/common/promotion.h"
 #include "adapters/common/trial.h"
@@ -12,6 +11,7 @@
 #include "adapters/mysql/finish/app_session.h"
 #include "adapters/mysql/finish/detached.h"
 #include "adapters/mysql/finish/listing.h"
+#include "adapters/mysql/finish/local_names.h"
 #include "adapters/mysql/finish/origin.h"
 #include "adapters/mysql/finish/witness.h"
 #include "adapters/mysql/replication/gtid.h"
@@ -60,22 +60,21 @@ constexpr char kProvesNothing[] = "not listed here, but that proves nothing: ";
 
 // Returns nullopt if an absence on this server is evidence, because the server prepared the branch
 // or has taken over with it.
-std::optional<FinishAnswer> UnlessRightServer(const FinishTools& tools, Decision decision,
-                                              const VoteEvidence& evidence) {
+std::optional<FinishAnswer> UnlessRightServer(const FinishTools& tools, const Gid& gid,
+                                              Decision decision, const VoteEvidence& evidence) {
   if (evidence.server.empty()) return std::nullopt;
   FinishAnswer answer{.finish = Finish::kTransient};
   std::optional<ServerLog> log;
-  const auto identity = tools.identity.Read(tools.connection);
-  const auto where =
-      FindOrigin(tools.connection, tools.identity, tools.memory.succession, evidence, log);
+  const auto where = FindOrigin(tools.connection, tools.identity, gid, evidence, log);
   if (const auto* error = std::get_if<SqlError>(&where)) {
     return QueryFailure(*error, "not listed any more, and identifying the server failed");
   }
   const auto& origin = std::get<Origin>(where);
-  const bool replaced = origin.kind == Origin::Kind::kElsewhere && identity.ok() &&
-                        tools.options.current_server != nullptr &&
-                        tools.options.current_server->IsAccepted(*identity);
-  switch (replaced ? Origin::Kind::kUnsure : origin.kind) {
+  switch (origin.kind) {
+    case Origin::Kind::kCommitted:
+      answer.finish = decision == Decision::kCommit ? Finish::kDone : Finish::kHeuristicCommit;
+      answer.detail = "not listed any more; " + origin.detail;
+      break;
     case Origin::Kind::kHere:
       return std::nullopt;
     case Origin::Kind::kElsewhere:
@@ -125,7 +124,8 @@ std::optional<FinishAnswer> JudgeByServer(const FinishTools& tools, const Finish
   if (auto answer = UnlessPrimary(WhyNotPrimary(tools.connection), kProvesNothing)) return answer;
   const auto asked = AskWitness(tools.connection, tools.options, request.gid, evidence.witness);
   if (!ShowsCommit(asked)) {
-    if (auto judged = UnlessRightServer(tools, request.decision, evidence)) return judged;
+    if (auto judged = UnlessRightServer(tools, request.gid, request.decision, evidence))
+      return judged;
   }
   return JudgeByWitness(asked, request.decision);
 }
@@ -192,12 +192,40 @@ FinishAnswer JudgeAbsence(const FinishTools& tools, const FinishRequest& request
   return answer;
 }
 
-// Empty unless the branch is known to be promoted.
-std::string KnownLocalName(const FinishTools& tools, const FinishRequest& request) {
+// Adds the local name of a promoted branch, and the session that its anchor has named.
+void Complete(const FinishTools& tools, FinishRequest& request) {
   Evidence evidence = request.evidence;
   const std::string name = TakeLocalName(&evidence);
   if (!name.empty()) tools.options.promoted_names->Add(name, request.gid);
-  return tools.options.promoted_names->NameOf(request.gid);
+  request.local_name = tools.options.promoted_names->NameOf(request.gid);
+  const std::optional<Preparer> session = tools.memory.Of(request.gid).anchored_to;
+  if (!session || ParseEvidence(request.evidence).preparer) return;
+  TakeHolder(&request.evidence);
+  request.evidence = WithHolder(WithPreparer(request.evidence, *session), Holder::kApp);
+}
+
+bool IsHeldForLong(FinishMemory& memory, const Gid& gid) {
+  const steady_clock::time_point now = steady_clock::now();
+  memory.Change(gid, [now](FinishRecord& branch) {
+    if (!branch.held_since) branch.held_since = now;
+  });
+  return now - memory.Of(gid).held_since.value_or(now) >= kHeldMax;
+}
+
+// For an aborted branch whose session no leader has named. Its application first has time to roll
+// it back.
+void FindSessionByAnchor(const FinishTools& tools, const FinishRequest& request) {
+  if (request.decision != Decision::kAbort || ParseEvidence(request.evidence).preparer ||
+      !IsHeldForLong(tools.memory, request.gid)) {
+    return;
+  }
+  const auto read =
+      ReadUncommittedAnchors(tools.connection, AnchorField::kGid, {ToString(request.gid)});
+  const auto* anchors = std::get_if<std::vector<SessionAnchor>>(&read);
+  if (anchors == nullptr || anchors->empty()) return;
+  tools.memory.Change(request.gid, [&](FinishRecord& branch) {
+    branch.anchored_to = {anchors->front().session, tools.connection.facts().server_started};
+  });
 }
 
 // XAER_NOTA and XAER_RMERR are inconclusive: the branch may still be listed.
@@ -219,6 +247,7 @@ FinishAnswer JudgeByListing(const FinishTools& tools, const FinishRequest& reque
   }
   // MariaDB, and MySQL with detach off: it is attached to a session that is still open, or that
   // closed some milliseconds ago and is not yet fully released.
+  FindSessionByAnchor(tools, request);
   answer.detail =
       "listed as prepared but attached to another session; it can be finished there, or as soon as "
       "that session is closed (find it in information_schema.innodb_trx, and use KILL CONNECTION)";
@@ -229,14 +258,6 @@ FinishAnswer JudgeByListing(const FinishTools& tools, const FinishRequest& reque
 std::optional<FinishAnswer> UnlessSettled(steady_clock::time_point gone_since) {
   if (steady_clock::now() >= gone_since + kGrace) return std::nullopt;
   return FinishAnswer{.finish = Finish::kTransient, .detail = kSettling};
-}
-
-bool IsHeldForLong(FinishMemory& memory, const Gid& gid) {
-  const steady_clock::time_point now = steady_clock::now();
-  memory.Change(gid, [now](FinishRecord& branch) {
-    if (!branch.held_since) branch.held_since = now;
-  });
-  return now - memory.Of(gid).held_since.value_or(now) >= kHeldMax;
 }
 
 // For servers that keep branches attached to sessions. Returns nullopt if the preparing session has
@@ -395,7 +416,7 @@ FinishAnswer WithStatement(Connection& connection, const FinishRequest& request,
 
 FinishAnswer FinishBranch(const FinishTools& tools, FinishRequest request) {
   Connection& connection = tools.connection;
-  request.local_name = KnownLocalName(tools, request);
+  Complete(tools, request);
   if (connection.Idle() == nullptr) {
     return WithStatement(connection, request,
                          {.finish = Finish::kTransient,
@@ -420,7 +441,7 @@ std::vector<FinishAnswer> FinishBranches(const FinishTools& tools,
   std::vector<size_t> sent;
   std::vector<std::string> verbs;
   for (size_t i = 0; i < requests.size(); ++i) {
-    requests[i].local_name = KnownLocalName(tools, requests[i]);
+    Complete(tools, requests[i]);
     known[i] = WhyNotYet(tools, requests[i]);
     if (known[i]) {
       known[i]->no_effect = true;

@@ -11,8 +11,8 @@
 #include "adapters/mysql/crash/local_recovery.h"
 #include "adapters/mysql/crash/logged_endings.h"
 #include "adapters/mysql/crash/replica_watch.h"
+#include "adapters/mysql/finish/detached.h"
 #include "adapters/mysql/finish/names_watch.h"
-#include "adapters/mysql/replication/succession.h"
 #include "base/ids.h"
 #include "base/mutex.h"
 
@@ -33,6 +33,8 @@ struct FinishRecord {
   std::optional<std::chrono::steady_clock::time_point> gone_since;
   // When it was first seen attached to an agent's session while another session was to finish it.
   std::optional<std::chrono::steady_clock::time_point> held_since;
+  // The application's session, if only the branch's anchor has named it.
+  std::optional<Preparer> anchored_to;
 };
 
 // Keeps the last kCountMax branches. Thread-safe.
@@ -46,7 +48,6 @@ class FinishMemory {
   // Those of `local_recovery` and `replica_watch`, which need more than one look at a server.
   std::vector<Finding> Findings() const;
 
-  Succession succession;
   LoggedEndings logged_endings;
   LocalRecovery local_recovery;
   ReplicaWatch replica_watch;

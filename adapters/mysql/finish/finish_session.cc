@@ -9,8 +9,8 @@
 #include "adapters/common/xid.h"
 #include "adapters/mysql/finish/finish.h"
 #include "adapters/mysql/finish/listing.h"
-#include "adapters/mysql/finish/local_names.h"
 #include "adapters/mysql/finish/look_up.h"
+#include "adapters/mysql/finish/names_cleanup.h"
 #include "adapters/mysql/finish/witness.h"
 #include "adapters/mysql/locks/lock_waits.h"
 #include "adapters/mysql/locks/open_sessions.h"
@@ -161,8 +161,6 @@ Result<std::vector<PrepareAnswer>> MysqlFinishSession::LookUp(
     }
     votes.back().stamp = StampAt(facts, options_, LastOf(facts.server_uuid, listing.executed));
   }
-  // Only the applications have received the GTIDs of these branches.
-  memory_->succession.Executed(facts, listing.executed);
   if (std::any_of(votes.begin(), votes.end(),
                   [](const PrepareAnswer& vote) { return vote.error.session_lost; })) {
     connection_->MarkLost();

@@ -65,7 +65,7 @@ class MysqlFinishSession final : public FinishSession {
   bool owes_end_ = false;  // Unforgotten has read all rows, but not yet reported the end.
   // Shared with the resource; either may outlive the other.
   const std::shared_ptr<FinishMemory> memory_;
-  HistoryCheck history_{*connection_, identity_, memory_->succession, options_};
+  HistoryCheck history_{*connection_, identity_, options_};
 };
 
 }  // namespace assent::adapters::mysql

@@ -218,7 +218,7 @@ void JudgeAbsence(Connection& connection, const ConnectOptions& options,
   if (ask_witness) asked = AskWitness(connection, options, branch.gid, evidence.witness);
   Origin origin;
   if (!ShowsCommit(asked) && !evidence.server.empty()) {
-    auto found = FindOrigin(connection, identity, memory.succession, evidence, log);
+    auto found = FindOrigin(connection, identity, branch.gid, evidence, log);
     if (const auto* error = std::get_if<SqlError>(&found)) {
       to->evidence = "not listed, and identifying the server failed: " + TextOf(*error);
       return;
@@ -230,6 +230,9 @@ void JudgeAbsence(Connection& connection, const ConnectOptions& options,
   } else if (origin.kind == Origin::Kind::kLost) {
     to->found = Found::kRolledBack;
     to->evidence = "not listed, and lost: " + origin.detail;
+  } else if (origin.kind == Origin::Kind::kCommitted) {
+    to->found = Found::kCommitted;
+    to->evidence = "not listed; " + origin.detail;
   } else if (origin.kind == Origin::Kind::kUnsure) {
     to->evidence = "not listed: " + origin.detail;
   } else if (InspectByWitness(asked, to)) {

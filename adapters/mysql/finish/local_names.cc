@@ -1,7 +1,5 @@
 #include "adapters/mysql/finish/local_names.h"
 
-#include <algorithm>
-#include <chrono>
 #include <sstream>
 #include <utility>
 #include <vector>
@@ -9,13 +7,14 @@
 #include "adapters/common/promotion.h"
 #include "adapters/common/tables.h"
 #include "adapters/common/text.h"
+#include "adapters/common/xid.h"
 #include "adapters/mysql/connection/delete_rows.h"
 #include "adapters/mysql/doctor/setup.h"
+#include "adapters/mysql/replication/history.h"
+#include "base/concat.h"
 
 namespace assent::adapters::mysql {
 namespace {
-
-constexpr std::chrono::milliseconds kDeletionTimeMax{500};
 
 constexpr char kLimitLockWaits[] = "SET SESSION lock_wait_timeout = 1";
 constexpr char kRestoreLockWaits[] = "SET SESSION lock_wait_timeout = DEFAULT";
@@ -39,46 +38,35 @@ std::variant<std::vector<Row>, SqlError> QueryAtLevel(Connection& connection,
   return std::move(answers.back());
 }
 
+std::variant<std::set<std::string>, SqlError> ReadTexts(Connection& connection,
+                                                        const std::string& level, AnchorField field,
+                                                        const std::vector<std::string>& values) {
+  std::set<std::string> texts;
+  if (values.empty()) return texts;
+  std::string list;
+  for (const std::string& value : values) list += (list.empty() ? "'" : ",'") + value + "'";
+  auto answer = QueryAtLevel(
+      connection, level,
+      Concat({"SELECT /*M! SQL_NO_CACHE */ gid FROM ", NamesTable(connection.options().database),
+              " WHERE SUBSTRING_INDEX(SUBSTRING_INDEX(gid, ' ', ",
+              std::to_string(static_cast<int>(field)), "), ' ', -1) IN (", list, ") LIMIT ",
+              kNoSelectLimit}));
+  if (auto* error = std::get_if<SqlError>(&answer)) {
+    if (error->number == kErNoSuchTable || error->number == kErTableAccessDenied) return texts;
+    return std::move(*error);
+  }
+  for (const Row& row : std::get<std::vector<Row>>(answer)) texts.insert(row[0].value_or(""));
+  return texts;
+}
+
 std::optional<CommitMarker> ParseMarker(const std::string& text) {
+  if (!text.starts_with("local ")) return std::nullopt;
   std::istringstream fields(text);
   std::string word;
   CommitMarker marker;
   fields >> word >> marker.server_id >> marker.connection_id >> marker.time >> marker.run;
-  if (fields.fail() || word != "local") return std::nullopt;
+  if (fields.fail()) return std::nullopt;
   return marker;
-}
-
-// A marker is evidence only against commits of an earlier run. Those that only a replica has soon
-// exceed kInheritedAgeMax; the factor allows for clock skew.
-bool IsEvidence(const CommitMarker& marker, int64_t now,
-                const std::map<std::string, CommitMarker>& prepared) {
-  return marker.run >= now - 2 * kInheritedAgeMax.count() ||
-         std::ranges::any_of(prepared, [&](const auto& other) {
-           return other.second.server_id == marker.server_id && other.second.run < marker.run;
-         });
-}
-
-// Each row has a name, a gid and the server's time. The name breaks ties, so that agents with
-// different rows never delete all markers of a run.
-std::vector<std::string> NamesToDelete(const std::vector<Row>& rows,
-                                       const std::map<std::string, CommitMarker>& prepared) {
-  std::vector<std::string> names;
-  std::map<uint64_t, std::pair<int64_t, std::string>> kept;  // The run and the name, by server.
-  for (const Row& row : rows) {
-    std::string name = row[0].value_or("");
-    const auto marker = ParseMarker(row[1].value_or(""));
-    const auto now = static_cast<int64_t>(ToUnsigned(row[2].value_or("")));
-    if (!marker || !IsEvidence(*marker, now, prepared)) {
-      names.push_back(std::move(name));
-      continue;
-    }
-    std::pair other(marker->run, std::move(name));
-    const auto [latest, is_first] = kept.try_emplace(marker->server_id, other);
-    if (is_first) continue;
-    if (latest->second < other) latest->second.swap(other);
-    names.push_back(std::move(other.second));
-  }
-  return names;
 }
 
 }  // namespace
@@ -122,25 +110,64 @@ std::variant<int64_t, SqlError> ReadLatestRun(Connection& connection, uint64_t s
   return static_cast<int64_t>(ToUnsigned(std::get<std::vector<Row>>(answer).at(0)[0].value_or("")));
 }
 
-std::optional<SqlError> DeleteCommittedNames(Connection& connection,
-                                             const std::map<std::string, CommitMarker>& prepared) {
-  const std::string table = NamesTable(connection.options().database);
-  const auto until = std::chrono::steady_clock::now() + kDeletionTimeMax;
-  while (std::chrono::steady_clock::now() < until) {
-    // If the server's default is READ UNCOMMITTED, the deletion would wait for prepared branches.
-    const auto answer = QueryAtLevel(connection, "READ COMMITTED",
-                                     "SELECT name, gid, UNIX_TIMESTAMP() FROM " + table +
-                                         " LIMIT " + std::to_string(kRowsDeletedAtOnce));
-    const auto* rows = std::get_if<std::vector<Row>>(&answer);
-    if (rows == nullptr) return std::get<SqlError>(answer);
-    const std::vector<std::string> names = NamesToDelete(*rows, prepared);
-    if (names.empty()) break;
-    RunOrLose(connection, kLimitLockWaits);
-    const bool failed = DeleteRows(connection, table, "name", names).has_value();
-    RunOrLose(connection, kRestoreLockWaits);
-    if (failed || rows->size() < kRowsDeletedAtOnce) break;
+std::variant<std::set<std::string>, SqlError> ReadCommittedGids(
+    Connection& connection, const std::vector<std::string>& gids) {
+  auto texts = ReadTexts(connection, "READ COMMITTED", AnchorField::kGid, gids);
+  if (auto* error = std::get_if<SqlError>(&texts)) return std::move(*error);
+  std::set<std::string> found;
+  for (const std::string& text : std::get<0>(texts)) found.insert(text.substr(0, text.find(' ')));
+  return found;
+}
+
+std::variant<std::vector<SessionAnchor>, SqlError> ReadUncommittedAnchors(
+    Connection& connection, AnchorField field, const std::vector<std::string>& values) {
+  auto all = ReadTexts(connection, "READ UNCOMMITTED", field, values);
+  if (auto* error = std::get_if<SqlError>(&all)) return std::move(*error);
+  auto committed = ReadTexts(connection, "READ COMMITTED", field, values);
+  if (auto* error = std::get_if<SqlError>(&committed)) return std::move(*error);
+  const std::string run = StampAt(connection.facts(), connection.options(), "").run;
+  std::vector<SessionAnchor> anchors;
+  for (const std::string& text : std::get<0>(all)) {
+    auto anchor = std::get<0>(committed).contains(text) ? std::nullopt : ParseSessionAnchor(text);
+    if (anchor && anchor->run == run) anchors.push_back(*std::move(anchor));
   }
-  return std::nullopt;
+  return anchors;
+}
+
+// If the server's default is READ UNCOMMITTED, their deletion would wait for prepared branches.
+std::variant<std::vector<CommittedName>, SqlError> ReadCommittedNames(Connection& connection,
+                                                                      const std::string& after,
+                                                                      size_t limit) {
+  const std::string following = " WHERE name > _ascii X'" + Hex(after) + "' COLLATE ascii_bin";
+  auto answer = QueryAtLevel(
+      connection, "READ COMMITTED",
+      "SELECT name, gid, UNIX_TIMESTAMP() FROM " + NamesTable(connection.options().database) +
+          (after.empty() ? "" : following) + " ORDER BY name LIMIT " + std::to_string(limit));
+  if (auto* error = std::get_if<SqlError>(&answer)) return std::move(*error);
+  std::vector<CommittedName> names;
+  for (const Row& row : std::get<std::vector<Row>>(answer)) {
+    const std::string text = row[1].value_or("");
+    names.push_back({row[0].value_or(""), text, ParseMarker(text),
+                     static_cast<int64_t>(ToUnsigned(row[2].value_or("")))});
+  }
+  return names;
+}
+
+bool DeleteNames(Connection& connection, const std::vector<std::string>& names) {
+  if (names.empty()) return true;
+  RunOrLose(connection, kLimitLockWaits);
+  const auto error =
+      DeleteRows(connection, NamesTable(connection.options().database), "name", names);
+  RunOrLose(connection, kRestoreLockWaits);
+  return !error;
+}
+
+bool CanDeleteNames(Connection& connection) {
+  RunOrLose(connection, kLimitLockWaits);
+  const auto error = connection.Check("DELETE FROM " + NamesTable(connection.options().database) +
+                                      " WHERE name = gid");
+  RunOrLose(connection, kRestoreLockWaits);
+  return !error;
 }
 
 std::optional<Finding> PrepareLocalNames(Connection& connection) {

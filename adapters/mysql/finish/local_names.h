@@ -1,7 +1,7 @@
-// The table assent_names, in which a promoted branch records the gid for its local name, and a
-// local commit its marker (docs/internals/promotion.md). All functions take a connection of
-// Purpose::kFinish, and wait at most a second for a lock: DDL on the table itself waits for the
-// prepared branches.
+// The table assent_names, in which a promoted branch records the gid for its local name, a local
+// commit its marker (docs/internals/promotion.md), and any other branch its anchor. All functions
+// take a connection of Purpose::kFinish, and wait at most a second for a lock: DDL on the table
+// itself waits for the prepared branches.
 #pragma once
 
 #include <chrono>
@@ -10,7 +10,9 @@
 #include <set>
 #include <string>
 #include <variant>
+#include <vector>
 
+#include "adapters/common/anchor.h"
 #include "adapters/mysql/connection/connection.h"
 #include "adapters/resource_manager.h"
 
@@ -41,11 +43,31 @@ std::variant<LocalNames, SqlError> ReadLocalNames(Connection& connection,
 // The latest CommitMarker::run of this server, or 0. Includes uncommitted rows.
 std::variant<int64_t, SqlError> ReadLatestRun(Connection& connection, uint64_t server_id);
 
-// Deletes the rows of committed branches for a limited time. For ReadLatestRun, it keeps the latest
-// marker of a server if its run is recent, or later than that of a `prepared` marker. Returns only
-// an error in reading the table: the rows are harmless, and the next call tries again.
-std::optional<SqlError> DeleteCommittedNames(Connection& connection,
-                                             const std::map<std::string, CommitMarker>& prepared);
+// Those of `gids` that have a committed row. Each must be valid. None if the table is missing or
+// not granted.
+std::variant<std::set<std::string>, SqlError> ReadCommittedGids(
+    Connection& connection, const std::vector<std::string>& gids);
+
+// The uncommitted anchors of this run of the server whose `field` has one of `values`, which need
+// no escaping. A branch that has just ended may be among them. None if the table is missing or not
+// granted.
+enum class AnchorField : uint8_t { kGid = 1, kSession = 3 };
+std::variant<std::vector<SessionAnchor>, SqlError> ReadUncommittedAnchors(
+    Connection& connection, AnchorField field, const std::vector<std::string>& values);
+
+struct CommittedName {
+  std::string name;
+  std::string text;                    // A gid, a marker or an anchor.
+  std::optional<CommitMarker> marker;  // If `text` is one.
+  int64_t now = 0;                     // The server's time.
+};
+// At most `limit` committed rows that follow the name `after`, in order.
+std::variant<std::vector<CommittedName>, SqlError> ReadCommittedNames(Connection& connection,
+                                                                      const std::string& after,
+                                                                      size_t limit);
+// See DeleteRows. Returns false after an error.
+bool DeleteNames(Connection& connection, const std::vector<std::string>& names);
+bool CanDeleteNames(Connection& connection);
 
 inline constexpr char kNamesFinding[] = "assent_names";
 

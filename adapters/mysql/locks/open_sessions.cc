@@ -10,6 +10,7 @@
 #include "adapters/mysql/connection/session_timeouts.h"
 #include "adapters/mysql/finish/detached.h"
 #include "adapters/mysql/finish/listing.h"
+#include "adapters/mysql/finish/local_names.h"
 
 namespace assent::adapters::mysql {
 namespace {
@@ -17,6 +18,8 @@ namespace {
 constexpr int kErXaDupid = 1440;
 // The maximum number of suspects checked per sample whose sessions show no old transaction.
 constexpr size_t kUnlikelyMax = 200;
+// A suspect is some seconds old, so it can't be a younger transaction.
+constexpr std::chrono::seconds kSuspectAge{3};
 constexpr char kUnknownSession[] = "unknown";
 
 branch::OpenSession SessionWithId(const std::string& id) {
@@ -100,6 +103,24 @@ Result<std::map<Gid, std::string>> SessionFinder::ShownBranches(
   return shown;
 }
 
+// Only sessions with an old transaction can be abandoned. A table that DDL has locked shows none.
+Result<std::vector<SessionAnchor>> SessionFinder::Anchors(const Sessions& sessions) {
+  std::vector<std::string> ids;
+  for (const auto& [id, session] : sessions) {
+    if (session.age >= kSuspectAge) ids.push_back(id);
+  }
+  auto read = ReadUncommittedAnchors(connection_, AnchorField::kSession, ids);
+  if (const auto* error = std::get_if<SqlError>(&read)) {
+    if (connection_.lost()) return Unavailable(TextOf(*error));
+    return std::vector<SessionAnchor>();
+  }
+  auto& anchors = std::get<std::vector<SessionAnchor>>(read);
+  std::erase_if(anchors, [this](const SessionAnchor& one) {
+    return !IsOurs(one.gid, options_.cluster, options_.resource);
+  });
+  return std::move(anchors);
+}
+
 // XA START fails while any session has the XID. The lock keeps two agents from finding each other's
 // attempts.
 Result<bool> SessionFinder::Exists(const Gid& gid, const std::string& name) {
@@ -136,11 +157,17 @@ Result<std::vector<branch::OpenSession>> SessionFinder::Read(
   if (!sessions.ok()) return sessions.status();
   auto holders = ShownBranches(local_names);
   if (!holders.ok()) return holders.status();
+  const auto anchors = Anchors(*sessions);
+  if (!anchors.ok()) return anchors.status();
+  for (const SessionAnchor& one : *anchors) {
+    if (IsPreparedIn(*prepared, one.gid, one.local_name)) continue;
+    (*holders)[one.gid] = std::to_string(one.session);
+    local_names[one.gid] = one.local_name;
+  }
   size_t unlikely = 0;
   for (const AppHeldBranch& one : suspects) {
-    // A suspect is some seconds old, so it can't be a younger transaction.
     const auto there = sessions->find(one.connection_id);
-    const bool moved_on = there != sessions->end() && there->second.age < std::chrono::seconds(3);
+    const bool moved_on = there != sessions->end() && there->second.age < kSuspectAge;
     if ((moved_on || there == sessions->end()) && ++unlikely > kUnlikelyMax) continue;
     if (!IsOurs(one.gid, options_.cluster, options_.resource) || holders->contains(one.gid))
       continue;

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "adapters/common/anchor.h"
 #include "adapters/mysql/connection/connection.h"
 #include "adapters/mysql/finish/listing.h"
 #include "adapters/resource_manager.h"
@@ -27,6 +28,7 @@ class SessionFinder {
   Result<std::vector<Row>> QueryIfPermitted(const std::string& sql);
   Result<Sessions> Transactions();
   Result<std::map<Gid, std::string>> ShownBranches(const std::map<Gid, std::string>& local_names);
+  Result<std::vector<SessionAnchor>> Anchors(const Sessions& sessions);
   // `name` is the branch's local name, or empty.
   Result<bool> Exists(const Gid& gid, const std::string& name);
 

@@ -3,12 +3,14 @@
 #include <algorithm>
 #include <set>
 
+#include "adapters/common/current_server.h"
 #include "adapters/common/history.h"
 #include "adapters/common/remedy.h"
 #include "adapters/common/tables.h"
 #include "adapters/common/text.h"
 #include "adapters/mysql/doctor/setup.h"
 #include "adapters/mysql/finish/listing.h"
+#include "adapters/mysql/finish/local_names.h"
 #include "adapters/mysql/replication/primary.h"
 
 namespace assent::adapters::mysql {
@@ -22,6 +24,11 @@ std::string MarkTable(const ConnectOptions& options) {
 
 std::string MarkTableSql(const ConnectOptions& options) {
   return InnodbMarkTableSql(MarkTable(options));
+}
+
+history::Mark MarkOf(const Row& row) {
+  const auto number = [&row](size_t column) { return ToUnsigned(row[column].value_or("0")); };
+  return {number(0), number(1), number(2), number(3)};
 }
 
 // A server's own GTID proves nothing, because a restored server assigns it again.
@@ -42,24 +49,27 @@ bool IsAnyOn(const std::vector<Row>& rows) {
   return std::ranges::any_of(rows, [](const Row& row) { return !IsOff(row[1].value_or("OFF")); });
 }
 
-// False also if semi-synchronous replication has fallen back to asynchronous.
-bool WaitsForReplica(Connection& connection) {
-  const auto status = connection.Query(
-      "SHOW GLOBAL STATUS WHERE Variable_name IN ('Rpl_semi_sync_master_status', "
-      "'Rpl_semi_sync_source_status')");
-  const auto* rows = std::get_if<std::vector<Row>>(&status);
-  return rows != nullptr && IsAnyOn(*rows);
-}
-
 }  // namespace
 
 history::Stamp StampAt(const ServerFacts& facts, const ConnectOptions& options, std::string gtid) {
   return {RunOf(facts.server_uuid + facts.instance + " " + options.database), std::move(gtid)};
 }
 
+std::optional<MarkRows> ReadAllMarks(Connection& connection) {
+  const auto read = connection.Query(std::string("SELECT ") + kMarkColumns + ", name FROM " +
+                                     MarkTable(connection.options()) + " LIMIT " + kNoSelectLimit);
+  MarkRows marks;
+  if (const auto* error = std::get_if<SqlError>(&read)) {
+    const bool unusable = error->number == kErNoSuchTable || error->number == kErTableAccessDenied;
+    return unusable ? std::optional(marks) : std::nullopt;
+  }
+  for (const Row& row : std::get<std::vector<Row>>(read)) marks[row[4].value_or("")] = MarkOf(row);
+  return marks;
+}
+
 Result<history::Report> HistoryCheck::Run(const history::Query& query) {
   history::Report report;
-  if (Status described = Describe(query, &report); !described.ok()) return described;
+  if (Status described = Describe(&report); !described.ok()) return described;
   if (Status read = ReadRow(query, &report); !read.ok()) return read;
   const auto read = ReadLog(connection_);
   if (const auto* error = std::get_if<SqlError>(&read)) return Unavailable(TextOf(*error));
@@ -72,6 +82,7 @@ Result<history::Report> HistoryCheck::Run(const history::Query& query) {
   if (query.explain || MayWriteMark(query, report)) {
     if (Status written = WriteRow(query, &report); !written.ok()) return written;
   }
+  ChooseProof(&report);
   if (query.explain && !report.table_problem.empty()) {
     report.table_remedy = JoinRemedy(
         {std::string("create it and grant access; ") + kMarkTableRemedy,
@@ -81,7 +92,7 @@ Result<history::Report> HistoryCheck::Run(const history::Query& query) {
   return report;
 }
 
-Status HistoryCheck::Describe(const history::Query& query, history::Report* report) {
+Status HistoryCheck::Describe(history::Report* report) {
   const ServerFacts& facts = connection_.facts();
   if (Status primary = RequirePrimary(WhyNotPrimary(connection_)); !primary.ok()) return primary;
   auto identity = identity_.Read(connection_);
@@ -99,16 +110,7 @@ Status HistoryCheck::Describe(const history::Query& query, history::Report* repo
                                              : facts.server_uuid;
   report->now = StampAt(facts, options_, LastOf(facts.server_uuid, executed));
   report->synchronous = IsAnyOn(semi_sync);
-  report->session_positions = report->synchronous;
-  if (facts.flavour == Flavour::kMysql) {
-    // Succession rejects a promoted asynchronous replica only if it lacks GTIDs that this agent has
-    // seen. The agent sees the GTIDs of votes from application sessions only at the next history
-    // mark.
-    const bool may_have_replica = !executed.empty() && succession_.MayHaveReplica(connection_);
-    report->session_positions =
-        !may_have_replica || (report->synchronous && WaitsForReplica(connection_));
-    if (report->session_positions && query.write) succession_.Executed(facts, executed);
-  }
+  report->session_positions = report->synchronous || facts.flavour == Flavour::kMysql;
   return Ok();
 }
 
@@ -125,11 +127,17 @@ Status HistoryCheck::ReadRow(const history::Query& query, history::Report* repor
   }
   report->row.emplace();
   if (missing_) return Ok();
-  for (const Row& row : std::get<std::vector<Row>>(read)) {
-    const auto number = [&row](size_t column) { return ToUnsigned(row[column].value_or("0")); };
-    report->row = {number(0), number(1), number(2), number(3)};
-  }
+  for (const Row& row : std::get<std::vector<Row>>(read)) report->row = MarkOf(row);
   return Ok();
+}
+
+// MySQL can't skip a row that it may not insert. It keeps its name under another host name, so its
+// GTIDs are sufficient.
+void HistoryCheck::ChooseProof(history::Report* report) {
+  const bool rows = connection_.facts().flavour == Flavour::kMariadb &&
+                    report->table_problem.empty() && CanDeleteNames(connection_);
+  if (rows) report->proof = history::Proof::kRow;
+  if (options_.current_server != nullptr) options_.current_server->set_takes_rows(rows);
 }
 
 Status HistoryCheck::WriteRow(const history::Query& query, history::Report* report) {
@@ -160,13 +168,27 @@ Status HistoryCheck::ProbeAll(const history::Query& query, const ServerLog& log,
     return WhyNotListed(*error, options_.user);
   std::set<std::string> prepared;
   for (const Gid& gid : std::get<Listing>(answer).gids) prepared.insert(ToString(gid));
+  // After the listing, which a branch leaves only when its row is committed.
+  std::vector<std::string> unlisted;
+  for (const history::Probe& probe : query.probes) {
+    if (!prepared.contains(probe.gid) && ParseGid(probe.gid).ok()) unlisted.push_back(probe.gid);
+  }
+  const auto rows = ReadCommittedGids(connection_, unlisted);
+  if (const auto* error = std::get_if<SqlError>(&rows); error && connection_.lost()) {
+    return Unavailable(TextOf(*error));
+  }
+  // DDL on the table waits for prepared branches, which wait for this check.
+  const auto* committed = std::get_if<std::set<std::string>>(&rows);
   for (const history::Probe& probe : query.probes) {
     Presence& presence = report->presence.emplace_back(Presence::kUnknown);
     if (prepared.contains(probe.gid)) {
       presence = Presence::kPrepared;
+    } else if (committed != nullptr && committed->contains(probe.gid)) {
+      presence = Presence::kCommitted;
     } else if (report->same_database) {
       presence = PresenceInLog(connection_.facts().flavour, log, probe);
     }
+    if (presence == Presence::kUnknown && !probe.gid.empty()) presence = Presence::kNoRow;
   }
   return Ok();
 }

@@ -1,6 +1,7 @@
 #include "adapters/postgres/branch/branch_steps.h"
 
 #include "adapters/common/commit_order.h"
+#include "adapters/common/tables.h"
 #include "adapters/postgres/connection/connection.h"
 
 namespace assent::adapters::postgres {
@@ -41,7 +42,7 @@ std::vector<std::string> StepsToOrder(const StartOptions& options) {
   return {"ROLLBACK TO assent_reader", PostgresOrderSql()};  // Predicate locks remain.
 }
 
-const std::vector<std::string>& StepsToPrepare(bool with_position) {
+const std::vector<std::string>& StepsToPrepare(history::Proof proof) {
   const auto steps = [](const char* position) -> std::vector<std::string> {
     return {
         // Deferred checks and triggers run as the role that did the work.
@@ -58,7 +59,9 @@ const std::vector<std::string>& StepsToPrepare(bool with_position) {
   };
   static const std::vector<std::string> kWith = steps("pg_catalog.pg_current_wal_insert_lsn()");
   static const std::vector<std::string> kWithout = steps("NULL");
-  return with_position ? kWith : kWithout;
+  static const std::vector<std::string> kWithRow = steps(kPostgresNoteCommit);
+  if (proof == history::Proof::kRow) return kWithRow;
+  return proof == history::Proof::kPosition ? kWith : kWithout;
 }
 
 std::string Joined(const std::vector<std::string>& steps) {

@@ -12,8 +12,9 @@ std::vector<std::string> BeginSteps(const StartOptions& options);
 // These precede StepsToPrepare.
 std::vector<std::string> StepsToOrder(const StartOptions& options);
 
-// The steps before PREPARE TRANSACTION. The last one selects the transaction's id.
-const std::vector<std::string>& StepsToPrepare(bool with_position);
+// The steps before PREPARE TRANSACTION. The last one selects the transaction's id. Their number
+// does not depend on `proof`.
+const std::vector<std::string>& StepsToPrepare(history::Proof proof);
 
 // Joins the steps into one query for the simple protocol.
 std::string Joined(const std::vector<std::string>& steps);

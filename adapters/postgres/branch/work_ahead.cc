@@ -54,7 +54,7 @@ std::optional<Failure> PostgresWorkSession::StartAhead(const Gid& gid,
   }
   if (prepare_announced_) {
     for (const std::string& step : order_steps_) pipeline_.AddStep(step);
-    for (const std::string& step : StepsToPrepare(server_.has_position())) pipeline_.AddStep(step);
+    for (const std::string& step : StepsToPrepare(Proof())) pipeline_.AddStep(step);
     pipeline_.Add("PREPARE TRANSACTION " + PostgresLiteral(gid), Parameters({}));
     for (const std::string& step : reset_steps_) pipeline_.AddStep(step);
   }
@@ -90,8 +90,7 @@ std::variant<ResultSet, WorkError> PostgresWorkSession::ExecuteAhead(const std::
 PrepareAnswer PostgresWorkSession::PrepareAhead() {
   const std::string what = "PREPARE of " + ToString(*gid_);
   GivenVote vote;
-  for (size_t left = order_steps_.size() + StepsToPrepare(server_.has_position()).size() + 1;
-       left > 0; --left) {
+  for (size_t left = order_steps_.size() + StepsToPrepare(Proof()).size() + 1; left > 0; --left) {
     auto answer = pipeline_.Next();
     if (auto* failure = std::get_if<Failure>(&answer)) {
       const Failure why = std::move(*failure);
@@ -142,7 +141,7 @@ void PostgresWorkSession::DropAhead() {
   const Ahead ahead = *std::exchange(ahead_, std::nullopt);
   bool prepared = false;
   for (size_t left = ahead.prepare ? ahead.statements + order_steps_.size() +
-                                         StepsToPrepare(server_.has_position()).size() + 1
+                                         StepsToPrepare(Proof()).size() + 1
                                    : 0;
        left > 0; --left) {
     auto answer = pipeline_.Next();

@@ -419,9 +419,8 @@ PrepareAnswer PostgresWorkSession::PrepareWriter() {
   const std::string what = "PREPARE of " + ToString(*gid_);
   pipeline_.Forget();
   const Answers answers = connection_->RunPrepare(
-      (order_steps_.empty() ? "" : Joined(order_steps_) + "; ") +
-      Joined(StepsToPrepare(server_.has_position())) + "; PREPARE TRANSACTION " +
-      PostgresLiteral(*gid_) + "; " + reset_sql_);
+      (order_steps_.empty() ? "" : Joined(order_steps_) + "; ") + Joined(StepsToPrepare(Proof())) +
+      "; PREPARE TRANSACTION " + PostgresLiteral(*gid_) + "; " + reset_sql_);
   std::optional<GivenVote> vote;
   bool prepared = false;
   for (const PgResult& result : answers.results) {
@@ -451,6 +450,11 @@ PrepareAnswer PostgresWorkSession::PrepareWriter() {
   // message.
   if (vote->evidence.replicated) vote->evidence.replicated = connection_->IsSynchronous();
   return Yes(*vote);
+}
+
+history::Proof PostgresWorkSession::Proof() const {
+  if (server_.has_position()) return history::Proof::kPosition;
+  return connection_->takes_rows() ? history::Proof::kRow : history::Proof::kNone;
 }
 
 PostgresWorkSession::GivenVote PostgresWorkSession::VoteOf(const PgResult& answer) const {

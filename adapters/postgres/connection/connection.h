@@ -125,6 +125,9 @@ class Connection {
   // A newer connection to the same address has reached another server.
   bool superseded() const;
   bool too_old() const { return IsTooOld(opened_, options_.current_server.get()); }
+  bool takes_rows() const {  // See CurrentServer.
+    return options_.current_server != nullptr && options_.current_server->takes_rows();
+  }
 
   // Whether the server has sent an unsolicited message, which usually means that the session ended.
   bool has_unread_input() const;

@@ -548,6 +548,7 @@ Result<history::Report> PostgresFinishSession::CheckHistory(const history::Query
   if (server_.in_recovery) return Unavailable(what + std::get<std::string>(why));
   auto report = HistoryCheck(*connection_, *positions_, resource_).Run(query, server_);
   if (report.ok() && !query.run.empty() && current_server_ != nullptr) {
+    current_server_->set_takes_rows(report->proof == history::Proof::kRow);
     current_server_->set_accepted(report->now.run == query.run && report->identity == query.identity
                                       ? ToString(server_.identity)
                                       : "");

@@ -1,6 +1,9 @@
 #include "adapters/postgres/locks/open_sessions.h"
 
+#include <algorithm>
+
 #include "adapters/common/kinds.h"
+#include "adapters/common/tables.h"
 #include "adapters/postgres/sql/owner.h"
 #include "base/concat.h"
 
@@ -20,6 +23,14 @@ std::string OpenSessionsSql() {
                  " WHERE a.datname = current_database() AND pid <> pg_backend_pid()"
                  " AND coalesce(a.application_name, '') NOT LIKE 'assent work %'"
                  " GROUP BY 1, 2, a.xact_start, a.state, a.state_change"});
+}
+
+// Each resource of each cluster has marks in the database, with its group as the name's last part.
+bool HasOneResource(Connection& connection) {
+  const auto answer = connection.Run(
+      Concat({"SELECT count(DISTINCT rtrim(name, '0123456789')) = 1 FROM ", kPostgresMarkTable}));
+  const auto* result = std::get_if<PgResult>(&answer);
+  return result != nullptr && result->IsTrue(0, 0);
 }
 
 Status SessionFailure(const Failure& failure) {
@@ -44,6 +55,12 @@ Result<std::vector<branch::OpenSession>> ReadOpenSessions(Connection& connection
     one.command = Concat({"SELECT pg_terminate_backend(pid) FROM pg_locks WHERE pid = ", one.id,
                           " AND virtualxid = '", one.transaction, "'"});
     sessions.push_back(std::move(one));
+  }
+  const auto is_idle_branch = [](const branch::OpenSession& one) {
+    return one.tagged && one.idle >= std::chrono::seconds(1);
+  };
+  if (std::ranges::any_of(sessions, is_idle_branch) && HasOneResource(connection)) {
+    for (branch::OpenSession& one : sessions) one.of_resource = one.tagged;
   }
   return sessions;
 }

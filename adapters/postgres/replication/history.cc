@@ -3,9 +3,11 @@
 #include <set>
 
 #include "adapters/common/history.h"
+#include "adapters/common/own_vote_evidence.h"
 #include "adapters/common/remedy.h"
 #include "adapters/common/tables.h"
 #include "adapters/common/text.h"
+#include "adapters/postgres/replication/commit_rows.h"
 
 namespace assent::adapters::postgres {
 namespace {
@@ -17,11 +19,11 @@ constexpr char kMarkSettings[] =
 
 // Whether the server's timeline forked at or after `position`. Only the next timeline is known to
 // have forked from that of the position.
-bool ForkedAfter(const ServerFacts& server, std::string_view position) {
-  const size_t colon = position.find(':');
-  return colon != std::string_view::npos && server.took_over_at &&
-         ToUnsigned(position.substr(0, colon)) + 1 == server.timeline &&
-         ToUnsigned(position.substr(colon + 1)) <= *server.took_over_at;
+bool ForkedAfter(const ServerFacts& server, std::string_view position, char separator) {
+  const size_t at = position.find(separator);
+  return at != std::string_view::npos && server.took_over_at &&
+         ToUnsigned(position.substr(0, at)) + 1 == server.timeline &&
+         ToUnsigned(position.substr(at + 1)) <= *server.took_over_at;
 }
 
 bool IsPositionPublic(Connection& connection) {
@@ -55,8 +57,10 @@ Result<history::Report> HistoryCheck::Run(const history::Query& query, const Ser
                          .server = "timeline " + std::to_string(server.timeline),
                          .now = StampAt(connection_, server, server.written_to),
                          .synchronous = server.synchronous};
-  report.session_positions =
-      server.synchronous && server.has_position() && IsPositionPublic(connection_);
+  if (server.has_position() && IsPositionPublic(connection_)) {
+    report.proof = history::Proof::kPosition;
+    report.session_positions = server.synchronous;
+  }
   if (!query.run.empty() && query.run != report.now.run) positions_.Distrust(server.timeline);
   if (Status probed = ProbeAll(query, server, &report); !probed.ok()) return probed;
   if (Status read = ReadRow(query, &report); !read.ok()) return read;
@@ -66,7 +70,11 @@ Result<history::Report> HistoryCheck::Run(const history::Query& query, const Ser
     if (Status read = ReadRow(query, &report); !read.ok()) return read;
     if (creatable_) report.table_problem += ": " + created.message();
   }
-  if (!report.table_problem.empty() || !MayWriteMark(query, report)) return report;
+  if (!report.table_problem.empty()) return report;
+  if (!server.has_position() && PrepareCommitRows(connection_, MayWriteMark(query, report))) {
+    report.proof = history::Proof::kRow;
+  }
+  if (!MayWriteMark(query, report)) return report;
   connection_.ForgetReports();
   const auto written =
       connection_.Run(kMarkSettings + WriteMarkSql(kPostgresMarkTable, MarkKey(resource_, query),
@@ -77,6 +85,9 @@ Result<history::Report> HistoryCheck::Run(const history::Query& query, const Ser
     return Unavailable("the wait for the synchronous standby was interrupted");
   if (Status read = ReadRow(query, &report); !read.ok()) return read;
   if (const auto* failure = std::get_if<Failure>(&written)) report.table_problem = failure->Text();
+  if (report.proof == history::Proof::kRow && report.row == query.write) {
+    DeleteOldCommitRows(connection_);
+  }
   return report;
 }
 
@@ -140,7 +151,7 @@ Status HistoryCheck::CreateTable() {
   return failure == nullptr ? Ok() : Unavailable(failure->Text());
 }
 
-// The status "committed" proves nothing, because a server that lost an xid assigns it again.
+// The status "committed" alone proves nothing, because a server that lost an xid assigns it again.
 Status HistoryCheck::ProbeAll(const history::Query& query, const ServerFacts& server,
                               history::Report* report) {
   if (query.probes.empty()) return Ok();
@@ -159,26 +170,35 @@ Status HistoryCheck::ProbeAll(const history::Query& query, const ServerFacts& se
       " THEN pg_xact_status(x) ELSE 'future' END) FROM unnest('{" +
           xids + "}'::xid8[]) x");
   if (!statuses.ok()) return statuses.status();
+  const auto rows = server.has_position() ? CommitRows() : ReadCommitRows(connection_, xids);
+  if (!rows.ok()) return rows.status();
   for (const history::Probe& probe : query.probes) {
     const auto vote = ParseEvidence(probe.evidence);
     const auto gid = ParseGid(probe.gid);
     const bool inherited = vote && gid.ok() && vote->timeline != server.timeline &&
                            positions_.WasListed(*gid, server.timeline);
+    const auto has_status = [&](std::string_view status) {
+      return vote && statuses->contains(Concat({std::to_string(vote->xid), " ", status}));
+    };
     Presence& presence = report->presence.emplace_back(Presence::kUnknown);
     if (prepared->contains(probe.gid)) {
       presence = Presence::kPrepared;
     } else if (!report->same_database || (vote && vote->identity != server.identity)) {
       continue;
-    } else if (vote && statuses->contains(std::to_string(vote->xid) + " aborted")) {
+    } else if (has_status("aborted")) {
       presence = Presence::kRolledBack;
-    } else if (inherited || ForkedAfter(server, probe.position)) {
+    } else if (vote && rows->contains({vote->timeline, vote->xid})) {
+      presence = Presence::kCommitted;
+    } else if (inherited || ForkedAfter(server, probe.position, ':') ||
+               (has_status("committed") && ForkedAfter(server, probe.position, kBeforePrepare))) {
       presence = Presence::kReceived;
-      // Its xid is then valid here, although another agent may have voted and committed.
-      if (gid.ok()) positions_.Listed(*gid, server.timeline);
     } else if (vote && gid.ok() &&
-               (statuses->contains(std::to_string(vote->xid) + " future") ||
-                positions_.Has(server, *gid, *vote) == Reached::kNo)) {
+               (has_status("future") || positions_.Has(server, *gid, *vote) == Reached::kNo)) {
       presence = Presence::kMissing;
+    }
+    // Its xid is then valid here, although another agent may have voted and committed.
+    if (gid.ok() && (presence == Presence::kCommitted || presence == Presence::kReceived)) {
+      positions_.Listed(*gid, server.timeline);
     }
   }
   return Ok();

@@ -31,6 +31,14 @@ bool StoresMarks(const Observer& observer) {
   return observer.report.table_problem.empty() && !observer.write_failed;
 }
 
+// Whether a branch may have ended that was still prepared at the last mark. Without a further mark,
+// a backup from that time would pass for the server itself.
+bool HasEndedSince(const HistoryWatch::Context& context, const ResourceHistory& history) {
+  const Position horizon{history.mark.row.epoch, history.mark.row.seq};
+  return !history.recent.empty() && PositionOf(history.recent.back().gid.gtrid) >= horizon &&
+         context.oldest() > horizon;
+}
+
 }  // namespace
 
 void HistoryWatch::Recheck(uint64_t link) {
@@ -234,7 +242,7 @@ std::optional<HistoryChange> HistoryWatch::NextChange(const Context& context,
   return std::nullopt;
 }
 
-Observer* HistoryWatch::Marker(const ResourceHistory& history) {
+Observer* HistoryWatch::Marker(const Context& context, const ResourceHistory& history) {
   Observer* best = nullptr;
   for (auto& [link, observer] : observers_) {
     if (observer.standing != Standing::kServing) continue;
@@ -248,8 +256,10 @@ Observer* HistoryWatch::Marker(const ResourceHistory& history) {
                       history.branches >= last.branches + kMarkBranches || history.HasLate();
   const bool failed = best->check.query.write && best->check.query.write != last;
   if (urgent && !failed) marks_at_ = {};
-  const bool needed = urgent || history.branches > last.branches || unlisted_since_ != 0 ||
-                      (!history.mark.stored && StoresMarks(*best));
+  const bool needed =
+      urgent || history.branches > last.branches || unlisted_since_ != 0 ||
+      (!history.mark.stored && StoresMarks(*best)) ||
+      (best->report.proof == history::Proof::kRow && HasEndedSince(context, history));
   return needed ? best : nullptr;
 }
 
@@ -293,7 +303,7 @@ HistoryWatch::Actions HistoryWatch::Advance(const Context& context) {
   if (context.leads && context.now >= proposes_at_) {
     actions.change = NextChange(context, history);
     if (actions.change) proposes_at_ = MonotonicTime::max();
-    if (!actions.change && history != nullptr) marker = Marker(*history);
+    if (!actions.change && history != nullptr) marker = Marker(context, *history);
   }
   for (auto& [link, observer] : observers_) {
     const bool mark = &observer == marker && context.now >= marks_at_;

@@ -43,9 +43,10 @@ class HistoryWatch {
     const DecisionTable& table;
     MonotonicTime now{};
     bool leads = false;
-    Gtrid next{};                      // The leader's next gtrid.
-    std::function<Position()> oldest;  // The leader's oldest live transaction, or else `next`.
-    MonotonicTime agents_expected{};   // More agents may still connect until this time.
+    Gtrid next{};  // The leader's next gtrid.
+    // The oldest transaction that is undecided or has a pending branch here, or else `next`.
+    std::function<Position()> oldest;
+    MonotonicTime agents_expected{};  // More agents may still connect until this time.
   };
   struct Actions {
     std::vector<std::pair<uint64_t, history::Query>> queries;  // By link.
@@ -92,7 +93,7 @@ class HistoryWatch {
                                       Observer& candidate);
   std::optional<HistoryChange> NextChange(const Context& context, const ResourceHistory* history);
   // The observer that is to write the next mark, or null if none is needed or possible.
-  Observer* Marker(const ResourceHistory& history);
+  Observer* Marker(const Context& context, const ResourceHistory& history);
   void Ask(const Context& context, const ResourceHistory* history, bool mark, Observer& observer);
 
   const std::string resource_;

@@ -95,7 +95,7 @@ HistoryChange MarkWritten(const ResourceHistory& history, const ServerCheck& che
     if (number < history.FirstRecent()) continue;  // Histories::Add has reported it.
     const Gtrid& gtrid = history.Branch(number).gid.gtrid;
     const Presence presence = PresenceAt(report, i);
-    if (presence == Presence::kPrepared) continue;
+    if (presence == Presence::kPrepared || presence == Presence::kCommitted) continue;
     if (presence == Presence::kReceived && history.generation.positions_count) continue;
     if (IsLost(presence)) {
       change.loss.Add(gtrid, Torn::kLost);
@@ -150,21 +150,44 @@ bool Successor::IsFenced() const {
   return held_.row.number < history_.fence && report_.server == history_.rival && !IsSameServer();
 }
 
+// A restored server assigns positions again, and its standby then receives those. Such a standby
+// lacks the marks that preceded the positions. A server that lags may also have been recovered to a
+// point in time, and only PostgreSQL shows that a branch was rolled back there.
+bool Successor::PositionCounts(const RecentBranch& branch) const {
+  if (IsSameServer()) return false;
+  if (HasRecentMark() || MutantOn(Mutant::kPositionIgnoresMarks)) return true;
+  const bool diverged = PresenceAt(report_, check_.probed.size()) == Presence::kReceived;
+  return report_.proof == history::Proof::kPosition && !diverged && branch.mark != 0 &&
+         held_.row.number >= branch.mark;
+}
+
+// A mark proves only that the branch was prepared, so it may still have been rolled back.
+std::optional<Torn> Successor::JudgeCovered(const RecentBranch& branch, Presence presence) const {
+  // If it voted in an earlier run, that loss may already have been reported.
+  if (presence == Presence::kRolledBack && branch.stamp.run == history_.generation.run) {
+    return Torn::kLost;
+  }
+  if (MutantOn(Mutant::kCoveredIsCommitted)) return std::nullopt;
+  const bool had_ended = PositionOf(branch.gid.gtrid) < Position{held_.row.epoch, held_.row.seq};
+  const bool set_back = held_.row.number < history_.stored && (IsSameServer() || !HasRecentMark());
+  const bool no_row = presence == Presence::kNoRow ||
+                      (presence == Presence::kReceived && report_.proof == history::Proof::kRow);
+  return no_row && set_back && !had_ended ? std::optional(Torn::kUnproven) : std::nullopt;
+}
+
 std::optional<Torn> Successor::Judge(size_t probe) const {
   const uint64_t number = check_.probed[probe];
   const Presence presence = PresenceAt(report_, probe);
   if (presence == Presence::kPrepared) {
     return check_.ended[probe] && !IsRestart() ? std::optional(Torn::kRecommitted) : std::nullopt;
   }
+  if (presence == Presence::kCommitted) return std::nullopt;
+  const RecentBranch& branch = history_.Branch(number);
   if (number <= held_.row.branches && !history_.IsLate(number)) {
-    // A mark proves only that the branch was prepared, so it may still have been rolled back. If it
-    // voted in an earlier run, that loss may already have been reported.
-    const bool undone = presence == Presence::kRolledBack &&
-                        history_.Branch(number).stamp.run == history_.generation.run;
-    return undone ? std::optional(Torn::kLost) : std::nullopt;
+    return JudgeCovered(branch, presence);
   }
   if (IsLost(presence)) return Torn::kLost;
-  if (presence == Presence::kReceived && HasRecentMark() && !IsSameServer()) return std::nullopt;
+  if (presence == Presence::kReceived && PositionCounts(branch)) return std::nullopt;
   if (IsRestart() && SurvivesRestart(history_, number)) return std::nullopt;
   return Torn::kUnproven;
 }

@@ -55,6 +55,8 @@ class Successor {
   bool IsSameServer() const;
   bool IsRestart() const;
   bool HasRecentMark() const;
+  bool PositionCounts(const RecentBranch& branch) const;
+  std::optional<Torn> JudgeCovered(const RecentBranch& branch, history::Presence presence) const;
   std::optional<Torn> Judge(size_t probe) const;
   Loss FindLoss(const DecisionTable& table, const Gtrid& next) const;
   std::string Cause() const;

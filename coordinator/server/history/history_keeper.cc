@@ -184,6 +184,21 @@ void HistoryKeeper::FollowRole() {
   for (auto& [id, link] : node_.agents().links()) LinkOpened(link);
 }
 
+Position HistoryKeeper::OldestUnfinished(const std::string& resource) const {
+  Position oldest{node_.term(), node_.next_seq()};
+  for (const auto& [gtrid, live] : live_.all()) oldest = std::min(oldest, PositionOf(gtrid));
+  const auto is_pending = [&](const PhaseTwo::Branch& branch) {
+    return branch.phase == PhaseTwo::BranchPhase::kPending &&
+           branch.decided.bqual.resource == resource;
+  };
+  for (const auto& [gtrid, finishing] : finishing_.all()) {
+    if (PositionOf(gtrid) < oldest && std::ranges::any_of(finishing.core.branches(), is_pending)) {
+      oldest = PositionOf(gtrid);
+    }
+  }
+  return oldest;
+}
+
 HistoryWatch::Context HistoryKeeper::ContextOf(const std::string& resource) const {
   const GroupStart& group = *node_.table().group();
   HistoryWatch::Context context{
@@ -191,11 +206,7 @@ HistoryWatch::Context HistoryKeeper::ContextOf(const std::string& resource) cons
       .now = node_.now(),
       .leads = node_.Ready(),
       .next = {group.cluster, group.incarnation, group.group, node_.term(), node_.next_seq()},
-      .oldest = [this] {
-        Position oldest{node_.term(), node_.next_seq()};
-        for (const auto& [gtrid, live] : live_.all()) oldest = std::min(oldest, PositionOf(gtrid));
-        return oldest;
-      }};
+      .oldest = [this, resource] { return OldestUnfinished(resource); }};
   if (node_.now() < node_.ready_at() + kOtherAgentsConnect &&
       !std::ranges::all_of(node_.CatalogEntry(resource).agents,
                            [this](const auto& agent) { return node_.agents().IsLinked(agent); })) {
@@ -238,7 +249,8 @@ void HistoryKeeper::Publish(const std::string& resource, Watched& watched) {
     watched.unwatched_from.reset();
     const history::Report& report = serving->report;
     if (report.problem.empty()) {
-      node_.agents().SetReplication(resource, {report.synchronous, report.session_positions});
+      node_.agents().SetReplication(resource,
+                                    {report.synchronous, report.session_positions, report.proof});
     }
   } else if (!watched.unwatched_from) {
     watched.unwatched_from = {node_.term(), node_.next_seq()};

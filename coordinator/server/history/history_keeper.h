@@ -64,6 +64,7 @@ class HistoryKeeper {
 
   void FollowRole();
   void Advance(const std::string& resource, Watched& watched);
+  Position OldestUnfinished(const std::string& resource) const;
   HistoryWatch::Context ContextOf(const std::string& resource) const;
   void Publish(const std::string& resource, Watched& watched);
 

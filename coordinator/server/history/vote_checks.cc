@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "adapters/common/kinds.h"
+#include "adapters/common/own_vote_evidence.h"
 #include "base/mutant.h"
 
 namespace assent::coordinator {
@@ -24,6 +25,9 @@ void VoteChecks::ReadStamps(std::vector<Ticket>& tickets) const {
   readable.reserve(tickets.size());
   for (Ticket& ticket : tickets) {
     history::Stamp stamp = history::TakeStamp(&ticket.evidence);
+    if (auto early = adapters::TakePositionBeforePrepare(&ticket.evidence)) {
+      stamp.position = *std::move(early);
+    }
     if (!stamp.run.empty() && node_.Has(LogFeature::kHistory)) ticket.stamp = std::move(stamp);
     if (ticket.agent_incarnation != 0 || ticket.position.empty() || ReadPosition(ticket)) {
       readable.push_back(std::move(ticket));

@@ -52,6 +52,7 @@ class AgentRegistry {
   struct Replication {
     bool synchronous = false;
     bool session_positions = false;
+    history::Proof proof = history::Proof::kNone;
   };
 
   explicit AgentRegistry(const Limits& limits) : limits_(limits) {}

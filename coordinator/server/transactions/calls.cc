@@ -139,7 +139,10 @@ void FillBranch(const BegunBranch& from, adapters::BranchTerms terms, v1::Regist
   terms.plans = mark.plans;
   terms.agent = {from.served.user, from.served.identity, from.served.server, from.verified};
   if (from.local_name) terms.promotion = {*from.local_name, from.served.names_database};
-  if (from.left_to_agent) terms.anchor = from.served.names_database;
+  if (mark.positions) terms.proof = from.proof;  // Older clients parse the statements.
+  terms.run = from.run;
+  terms.left_to_agent = from.left_to_agent;
+  terms.anchor = from.served.names_database;
   if (from.served.outbox) terms.outbox = from.served.names_database;
   link::Fill(adapters::StatementsFor(*kind, *from.gid, terms), to->mutable_statements());
 }

@@ -46,7 +46,13 @@ BegunBranch Describe(const Node& node, const BranchAsked& asked) {
   const ResourceHistory* history = node.table().state().histories.Find(asked.resource);
   branch.verified =
       history != nullptr && !asked.mark.run.empty() && asked.mark.run == history->generation.run;
-  branch.session_positions = node.agents().ReplicationOf(asked.resource).session_positions;
+  const AgentRegistry::Replication replication = node.agents().ReplicationOf(asked.resource);
+  branch.session_positions = replication.session_positions;
+  // The run becomes part of a statement, and an agent has sent it.
+  if (history != nullptr && history::IsRun(history->generation.run)) {
+    branch.proof = replication.proof;
+    branch.run = history->generation.run;
+  }
   return branch;
 }
 

@@ -45,6 +45,8 @@ struct BegunBranch {
   std::optional<std::string> local_name{};  // Set, but possibly empty, if it is promoted.
   bool verified = false;                    // The session's evidence is of the current generation.
   bool session_positions = false;           // As in history::Report.
+  history::Proof proof = history::Proof::kNone;
+  std::string run{};           // With `proof`: that of the current generation.
   bool left_to_agent = false;  // An agent finishes it, or its called service may release it.
 };
 struct BeginAnswer {

@@ -59,11 +59,10 @@ void Inspector::TellPosition(const Task& task) {
 void Inspector::Examine(const Task& task) {
   const Result<adapters::Examination> examined = manager_.Examine();
   std::vector<checkup::Check> checks = adapters::Diagnose(examined);
-  std::vector<std::string> identities;
+  std::string identity;
   if (examined.ok() && adapters::IsFit(examined->report)) {
     if (auto check = CheckOrderGuard(manager_, /*install=*/false)) checks.push_back(*check);
-    identities = examined->report.predecessors;
-    identities.push_back(examined->report.identity);
+    identity = examined->report.identity;
   }
   if (auto check = examined.ok() ? CheckHistoryTable(manager_) : std::nullopt)
     checks.push_back(*check);
@@ -72,7 +71,7 @@ void Inspector::Examine(const Task& task) {
                                           .server = examined.ok() ? examined->report.server : "",
                                           .checks = std::move(checks)},
                                .tried = task.resource,
-                               .identities = std::move(identities)});
+                               .identity = std::move(identity)});
 }
 
 void Inspector::MakeTables(const Task& task) {

@@ -126,7 +126,7 @@ void Driver::SetLeadership(const Peer& peer, const link::LeadershipNews& leaders
   changes_.OnNewLeader(peer);
   branches_.OnNewLeader(peer);
   recovery_.OnNewLeader(peer);
-  sessions_.OnNewLeader();
+  sessions_.OnNewLeader(peer);
   openings_.ResendRegistrations();
   for (auto& [name, resource] : resources_.all()) {
     if (peer.group == 0) locks_.OnNewLeader(name);

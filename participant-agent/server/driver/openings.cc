@@ -385,9 +385,8 @@ void Openings::Enlisted(const Gid& gid, Opening& opening, Duration remaining) {
   if (enlisting.app_held.promoted) {
     terms.promotion = {enlisting.app_held.local_name, resource.options().database};
   }
-  if (enlisting.app_held.finisher == link::Finisher::kAgent) {
-    terms.anchor = resource.options().database;
-  }
+  terms.left_to_agent = enlisting.app_held.finisher == link::Finisher::kAgent;
+  terms.anchor = resource.options().database;
   enlisting.answer =
       EnlistAnswer{.gid = gid,
                    .remaining = remaining,

@@ -94,13 +94,13 @@ void OperatorRequests::On(ExaminationDone& event) {
     resources_.At(event.tried).Examined(checkup::FirstProblem(event.answer.checks));
     health_.Update(event.tried);
     const auto& served = resources_.At(event.tried).report();
-    if (served && !resources_.At(event.tried).has_history() && !event.identities.empty() &&
-        std::ranges::count(event.identities, served->identity) == 0) {
+    if (served && !resources_.At(event.tried).has_history() && !event.identity.empty() &&
+        event.identity != served->identity) {
       event.answer.checks.push_back(
           {.level = checkup::Level::kProblem,
            .name = "identity",
-           .found = "the database was " + served->identity + " and is now " +
-                    event.identities.back() + ", so the agent does not serve it",
+           .found = "the database was " + served->identity + " and is now " + event.identity +
+                    ", so the agent does not serve it",
            .remedy = "point the resource at the original database, or restart the agent if the "
                      "database was replaced on purpose"});
     }

@@ -29,11 +29,10 @@ bool Resource::Probed(ResourceProbed& event) {
     if (finding.urgent) problem_ = finding.name + ": " + finding.value;
   }
   const bool moved = report_.has_value() && report_->identity != event.report.identity;
-  const std::vector<std::string>& before = event.report.predecessors;
-  if (moved && std::find(before.begin(), before.end(), report_->identity) != before.end()) {
+  if (moved && has_history_) {
     LogWarning("resource_taken_over",
                {{"resource", name()}, {"from", report_->identity}, {"by", event.report.identity}});
-  } else if (moved && !has_history_) {
+  } else if (moved) {
     // A fatal finding is more specific.
     if (refusal.empty()) {
       refusal = "its database was " + report_->identity + " and is now " + event.report.identity +

@@ -100,11 +100,13 @@ std::optional<link::FinishOrder> SessionMonitor::RollbackWithSession(
                                                    clock_.Now() - holder->named}};
 }
 
-void SessionMonitor::OnNewLeader() {
+void SessionMonitor::OnNewLeader(const Peer& leader) {
+  const uint64_t earlier_term = std::exchange(terms_[leader.group], leader.term);
   new_leader_at_ = clock_.Now();
   const MonotonicTime from = led_at_ ? *led_at_ - kUnheardBeforeLoss : new_leader_at_;
   for (const auto& [name, resource] : resources_.all()) {
     watches_[name].Missed(from, new_leader_at_);
+    if (earlier_term != 0 && earlier_term != leader.term) watches_[name].TermEnded();
   }
 }
 

@@ -24,7 +24,7 @@ class SessionMonitor {
 
   void Tick(MonotonicTime now);
   void Hear(const AgentOutput& said);
-  void OnNewLeader();
+  void OnNewLeader(const Peer& leader);
   void On(SessionsRead& event);
   void Remove(const std::string& name) {
     watches_.erase(name);
@@ -47,6 +47,7 @@ class SessionMonitor {
   HealthReporter& health_;
   std::map<std::string, AbandonedSessions> watches_;  // By resource.
   std::map<std::string, int> failed_samples_;         // Consecutive ones, by resource.
+  std::map<uint32_t, uint64_t> terms_;                // Of the last leader, by group.
   MonotonicTime due_;
   MonotonicTime new_leader_at_;
   std::optional<MonotonicTime> led_at_;  // The last time at which every group had a leader.

@@ -252,9 +252,8 @@ struct InspectionDone {
 struct ExaminationDone {
   CoordinatorLink* from = nullptr;
   link::Examined answer;
-  std::string tried{};  // The resource name, if a live check ran.
-  // The identities of the connected database and its predecessors.
-  std::vector<std::string> identities{};
+  std::string tried{};     // The resource name, if a live check ran.
+  std::string identity{};  // Of the connected database. Empty if it is unfit.
 };
 
 struct HistoryChecked {

@@ -68,13 +68,18 @@ TEST_P(Anchors, ApplicationsReaderCommitsUnlessItCannotInsertTheRow) {
   ASSERT_TRUE(read_only->Run("SET TRANSACTION READ ONLY"));
   const auto dump = server().Connect();
   ASSERT_TRUE(dump->Run("LOCK TABLES assent_names READ"));
-  const Prepared locked_out = PrepareOnOwnConnection(*server().Connect(), {.anchor = database});
+  const Prepared locked_out =
+      PrepareOnOwnConnection(*server().Connect(), {.left_to_agent = true, .anchor = database});
   ASSERT_TRUE(dump->Run("UNLOCK TABLES"));
-  const Prepared plain = PrepareOnOwnConnection(*server().Connect(), {.anchor = database});
+  const Prepared plain =
+      PrepareOnOwnConnection(*server().Connect(), {.left_to_agent = true, .anchor = database});
   const Prepared marked = PrepareOnOwnConnection(
-      *server().Connect(), {.mark = SessionMark{"mark-1", ""}, .anchor = database});
-  const Prepared without_table = PrepareOnOwnConnection(*server().Connect(), {.anchor = "no'ne"});
-  const Prepared without_writes = PrepareOnOwnConnection(*read_only, {.anchor = database});
+      *server().Connect(),
+      {.mark = SessionMark{"mark-1", ""}, .left_to_agent = true, .anchor = database});
+  const Prepared without_table =
+      PrepareOnOwnConnection(*server().Connect(), {.left_to_agent = true, .anchor = "no'ne"});
+  const Prepared without_writes =
+      PrepareOnOwnConnection(*read_only, {.left_to_agent = true, .anchor = database});
   Restart();
   const Finish anchored = server().kind().name == "mariadb" ? Finish::kDone : Finish::kHazard;
   EXPECT_EQ(Commit(*Finisher(), plain).finish, anchored);

@@ -2,6 +2,7 @@
 // replica has never received is not taken for done.
 #include <gmock/gmock.h>
 
+#include "adapters/common/anchor.h"
 #include "tests/adapters/mysql/mysql_app_session.h"
 #include "tests/adapters/mysql/mysql_fixture.h"
 #include "tests/adapters/mysql/mysql_relay.h"
@@ -11,9 +12,7 @@ namespace {
 
 using test_support::Mysqld;
 using test_support::WaitUntil;
-using testing::ElementsAre;
 using testing::HasSubstr;
-using testing::IsEmpty;
 
 std::vector<ServerUnderTest> ReplicatingServers() {
   std::vector<ServerUnderTest> replicating;
@@ -75,6 +74,12 @@ class MysqlFailover : public ::testing::TestWithParam<ServerUnderTest> {
     Run(*new_, "RESET REPLICA ALL");
     address_->LeadTo(new_->port());
   }
+  // As the check that follows the start of a generation on the current server.
+  void Accept() {
+    const auto finish = OpenFinish(*agent_);
+    const history::Report report = finish->CheckHistory({}).value();
+    EXPECT_TRUE(finish->CheckHistory({.identity = report.identity, .run = report.now.run}).ok());
+  }
   // The resource as an agent has it that starts now.
   std::unique_ptr<ResourceManager> Agent() {
     ConnectOptions options = old_->ConnectOptions(kCluster, kResource);
@@ -135,21 +140,6 @@ class MysqlFailover : public ::testing::TestWithParam<ServerUnderTest> {
 };
 INSTANTIATE_TEST_SUITE_P(Servers, MysqlFailover, ::testing::ValuesIn(ReplicatingServers()), NameOf);
 
-TEST_P(MysqlFailover, SessionsDoNotVoteOnceAnAsynchronousReplicaWasSeen) {
-  if (GetParam().is_mariadb) GTEST_SKIP() << "its agent does not compare GTIDs";
-  const auto sessions_vote = [](ResourceManager& agent) {
-    return OpenFinish(agent)->CheckHistory({}).value().session_positions;
-  };
-  EXPECT_FALSE(sessions_vote(*agent_));
-  Run(*new_, "STOP REPLICA");
-  // The source notices the disconnect when it sends an event.
-  EXPECT_TRUE(WaitUntil([&] {
-    Run(*old_, "UPDATE t SET n = n + 1");
-    return sessions_vote(*Agent());
-  }));
-  EXPECT_FALSE(sessions_vote(*agent_));
-}
-
 TEST_P(MysqlFailover, AConnectionIdFromBeforeTheSwitchoverNamesNoSession) {
   if (!GetParam().attaches) GTEST_SKIP() << "no session is closed there";
   const auto named = std::chrono::steady_clock::now();
@@ -175,10 +165,7 @@ TEST_P(MysqlFailover, AReplicaThatHasAllTakesOver) {
 
   const ProbeReport report = MustProbe(*agent_);
   EXPECT_EQ(Fatals(report), "");
-  if (!GetParam().is_mariadb) {
-    EXPECT_NE(report.identity, before);
-    EXPECT_THAT(report.predecessors, ElementsAre(before));
-  }
+  EXPECT_EQ(report.identity == before, GetParam().is_mariadb);
   EXPECT_EQ(Commit(*agent_, prepared).finish, Finish::kDone);
   EXPECT_EQ(Commit(*agent_, app_held).finish, Finish::kDone);
   EXPECT_EQ(N(), "2");
@@ -207,38 +194,17 @@ TEST_P(MysqlFailover, WhatAReplicaLacksIsNotDone) {
     EXPECT_EQ(Commit(*agent_, app_held).finish, Finish::kHeuristicRollback);
     return;
   }
-  // It may be a wrong server, and a person must say.
+  // It may be a wrong server, until the coordinators have accepted it.
   EXPECT_EQ(answer.finish, Finish::kTransient) << Describe(answer);
-  const ProbeReport report = MustProbe(*agent_);
-  const Finding* finding = Find(report, "server_uuid");
-  ASSERT_TRUE(finding);
-  EXPECT_TRUE(finding->fatal);
-  EXPECT_THAT(finding->remedy, HasSubstr("the prepared " + ToString(lost.gid)));
-  EXPECT_THAT(report.predecessors, IsEmpty());
-  auto refused = agent_->OpenWorkSession();
-  ASSERT_TRUE(std::holds_alternative<WorkError>(refused));
-  EXPECT_EQ(std::get<WorkError>(refused).detail, finding->remedy);
-
-  // Either the agent is started again, which accepts the loss.
-  auto restarted = Agent();
-  EXPECT_EQ(Fatals(MustProbe(*restarted)), "");
-  EXPECT_EQ(Commit(*restarted, lost).finish, Finish::kHeuristicRollback);
-  EXPECT_EQ(Commit(*restarted, app_held).finish, Finish::kHeuristicRollback);
-  EXPECT_EQ(OpenFinish(*restarted)->Rollback(lost.gid, lost.evidence).finish, Finish::kDone);
-  auto seen = restarted->Inspect({.branches = {{.gid = lost.gid, .evidence = lost.evidence}},
-                                  .limit = test_support::kHangTimeout});
+  EXPECT_EQ(Fatals(MustProbe(*agent_)), "");
+  Accept();
+  EXPECT_EQ(Commit(*agent_, lost).finish, Finish::kHeuristicRollback);
+  EXPECT_EQ(Commit(*agent_, app_held).finish, Finish::kHazard);
+  EXPECT_EQ(OpenFinish(*agent_)->Rollback(lost.gid, lost.evidence).finish, Finish::kDone);
+  auto seen = agent_->Inspect({.branches = {{.gid = lost.gid, .evidence = lost.evidence}},
+                               .limit = test_support::kHangTimeout});
   ASSERT_TRUE(seen.ok()) << seen.status().ToString();
   EXPECT_EQ(seen->at(0).found, branch::Found::kRolledBack) << seen->at(0).evidence;
-
-  // Or the new server gets what it lacks, and all goes on.
-  ASSERT_TRUE(old_->Start().ok());
-  Replicate();
-  ASSERT_TRUE(WaitUntil([&] { return ListedOnNew() == 2; }));
-  Promote();
-  EXPECT_EQ(Fatals(MustProbe(*agent_)), "");
-  EXPECT_EQ(Commit(*agent_, lost).finish, Finish::kDone);
-  EXPECT_EQ(Commit(*agent_, app_held).finish, Finish::kDone);
-  EXPECT_EQ(N(), "1");
 }
 
 // Of transactions that are over, which nobody will ask to end any more.
@@ -261,7 +227,7 @@ TEST_P(MysqlFailover, WhatWasCommittedAndIsLostIsFound) {
   const auto seen = agent_->Inspect(request);
   ASSERT_TRUE(seen.ok()) << seen.status().ToString();
   EXPECT_EQ(seen->at(0).found, branch::Found::kCommitted) << seen->at(0).evidence;
-  // That MySQL may be a wrong one, and its finding names what it lacks.
+  // That MySQL may be a wrong one.
   EXPECT_EQ(seen->at(1).found,
             GetParam().is_mariadb ? branch::Found::kRolledBack : branch::Found::kUnknown)
       << seen->at(1).evidence;
@@ -281,51 +247,23 @@ TEST_P(MysqlFailover, WhatWasCommittedAndIsLostIsFound) {
   EXPECT_EQ(seen_of_it->at(0).found, branch::Found::kUnknown) << seen_of_it->at(0).evidence;
 }
 
-TEST_P(MysqlFailover, BranchPreparedDuringTheCheckIsRequiredOfTheSuccessor) {
-  if (GetParam().is_mariadb) GTEST_SKIP() << "MariaDB has no server_uuid";
-  auto armed = std::make_shared<std::atomic<bool>>(false);
-  address_ = std::make_unique<MysqlRelay>(old_->port(), [this, armed](const std::string& sql) {
-    if (sql.find("GTID_SUBTRACT('") != std::string::npos && armed->exchange(false)) {
-      address_->LeadTo(old_->port());
-      Prepare();
-    }
-    return sql;
-  });
-  agent_ = Agent();
-  EXPECT_EQ(Fatals(MustProbe(*agent_)), "");
-  Run(*old_, "UPDATE t SET n = 1");
-  ASSERT_TRUE(WaitUntil([&] { return N() == "1"; }));
-  Promote();
-  *armed = true;
-  EXPECT_FALSE(agent_->Probe().ok()) << "the connection to the old server supersedes the probe's";
-  ASSERT_FALSE(armed->load());
-  address_->LeadTo(new_->port());
-  const ProbeReport report = MustProbe(*agent_);
-  const Finding* finding = Find(report, "server_uuid");
-  ASSERT_TRUE(finding);
-  EXPECT_THAT(finding->remedy, HasSubstr("including the prepared"));
-}
-
-TEST_P(MysqlFailover, WithoutGtidsAPersonMustSay) {
+TEST_P(MysqlFailover, WithoutAGtidOnlyARowProvesTheCommit) {
   if (GetParam().is_mariadb) GTEST_SKIP() << "MariaDB always has them";
   EXPECT_EQ(Fatals(MustProbe(*agent_)), "");
-  for (const char* mode : {"ON_PERMISSIVE", "OFF_PERMISSIVE", "OFF"}) {
-    if (std::string(mode) == "OFF") {  // Replication by GTIDs ends with them.
-      Run(*new_, "STOP REPLICA");
-      Run(*new_, "RESET REPLICA ALL");
-    }
-    for (Mysqld* server : {old_.get(), new_.get()}) {
-      Run(*server, std::string("SET GLOBAL gtid_mode = ") + mode);
-    }
+  Branch with_row = Prepare();
+  EXPECT_EQ(Commit(*agent_, with_row).finish, Finish::kDone);
+  Run(*old_, AnchorSql(with_row.gid, Mysqld::kDatabase));
+  Branch without_row = Prepare();
+  EXPECT_EQ(Commit(*agent_, without_row).finish, Finish::kDone);
+  ASSERT_TRUE(WaitUntil([&] { return N() == "2"; }));
+  Promote();
+  for (Branch* branch : {&with_row, &without_row}) {
+    branch->evidence.resize(branch->evidence.find(" gtid="));
+    EXPECT_EQ(Commit(*agent_, *branch).finish, Finish::kTransient);
   }
-  address_->LeadTo(new_->port());
-  const ProbeReport report = MustProbe(*agent_);
-  const Finding* finding = Find(report, "server_uuid");
-  ASSERT_TRUE(finding);
-  EXPECT_TRUE(finding->fatal);
-  EXPECT_THAT(finding->remedy, HasSubstr("With gtid_mode=ON"));
-  address_->LeadTo(old_->port());
-  EXPECT_EQ(Fatals(MustProbe(*agent_)), "");
+  Accept();
+  EXPECT_EQ(Commit(*agent_, with_row).finish, Finish::kDone);
+  EXPECT_EQ(Commit(*agent_, without_row).finish, Finish::kHazard);
 }
 
 }  // namespace

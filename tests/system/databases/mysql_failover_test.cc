@@ -111,7 +111,7 @@ TEST_F(MysqlFailover, TheAgentGoesOnWhereNothingIsMissing) {
   EXPECT_TRUE(OnReplica("after"));
 }
 
-TEST_F(MysqlFailover, TheAgentStopsWhereABranchIsMissing) {
+TEST_F(MysqlFailover, TheAgentGoesOnWhereABranchIsMissing) {
   StopPoint stop("agent.commit.before");
   test_support::AgentProcess& agent = House().mariadb_agent();
   agent.Kill9();
@@ -130,13 +130,9 @@ TEST_F(MysqlFailover, TheAgentStopsWhereABranchIsMissing) {
   service.join();
   EXPECT_TRUE(result.committed()) << "the decision stands: " << result.ToString();
   EXPECT_FALSE(result.applied);
-  auto transaction = Coordinators().Begin();
-  ASSERT_TRUE(transaction.ok()) << transaction.status().ToString();
-  std::string refusal;
-  EXPECT_TRUE(WaitUntil([&] {
-    refusal = InsertInMariadb(*transaction, "refused").status().message();
-    return refusal.find("including the prepared") != std::string::npos;
-  })) << refusal;
+  EXPECT_TRUE(WaitUntil([&] { return agent.Logged("heuristic"); }));
+  EXPECT_TRUE(WaitUntil([&] { return CommitBoth("after").committed(); }));
+  EXPECT_FALSE(OnReplica("lost"));
 }
 
 }  // namespace

@@ -104,8 +104,6 @@ class Installation(Testbed):
                     shutil.copy(log, f"{target}/{host.agent.name}-database.log")
 
     def build_standby(self, synchronous: bool = False) -> None:
-        if self.kind == "mysql":  # Its agent does not follow an address to a server that lost data.
-            self.standby.agent.stop()
         self.primary.database.set_synchronous(synchronous and self.kind != "postgresql")
         self.standby.database.clone(self.primary.database)
         self.standby.database.boot_as_standby(self.primary.database)
@@ -129,10 +127,10 @@ class Installation(Testbed):
                 for _ in range(count)}
 
     def transfer_and_mark(self, count: int = 1) -> Set[str]:
-        """Also waits for a further mark."""
-        before = self.primary.database.mark()
+        """Also waits for a mark that covers further commits."""
+        before = self.primary.database.covered()
         gtrids = self.transfer(count)
-        wait_until("a mark is written", lambda: self.primary.database.mark() > before)
+        wait_until("a mark is written", lambda: self.primary.database.covered() > before)
         return gtrids
 
     def differences(self) -> Set[str]:

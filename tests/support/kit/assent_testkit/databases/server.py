@@ -208,3 +208,10 @@ class Server(ABC):
             return int(self.value(f"SELECT COALESCE(SUM(mark), 0) FROM {self.mark_table}"))
         except (psycopg2.ProgrammingError, pymysql.ProgrammingError):  # No table yet.
             return 0
+
+    def covered(self) -> int:
+        """The number of committed branches that the history marks cover."""
+        try:
+            return int(self.value(f"SELECT COALESCE(SUM(branches), 0) FROM {self.mark_table}"))
+        except (psycopg2.ProgrammingError, pymysql.ProgrammingError):  # No table yet.
+            return 0
