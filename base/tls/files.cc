@@ -37,8 +37,9 @@ class Reader {
   std::string Read(const std::string& what, const std::string& path, bool secret) {
     if (path.empty()) return "";
     Result<std::string> text = secret ? ReadPrivateFile(what, path) : ReadFile(what, path);
-    if (text.ok()) return *text;
-    problems.push_back(text.status().message());
+    if (text.ok() && !text->empty()) return *text;
+    problems.push_back(text.ok() ? what + " " + path + ": the file is empty; write it in PEM format"
+                                 : text.status().message());
     return "";
   }
 

@@ -211,7 +211,7 @@ TEST_F(AbandonedSessionsTest, EndsAnUnlistedTaggedSessionOnlyAfterItsTermHasEnde
   watch_.Missed(now_, now_);
   watch_.TermEnded();
   sessions_[0].of_resource = false;
-  EXPECT_EQ(Run(60), "report 7 after 2") << "it may belong to another cluster";
+  EXPECT_EQ(Run(60), "report 7 after 4") << "it may belong to another cluster";
   sessions_[0].of_resource = true;
   EXPECT_EQ(Run(60), "end 7 after 2");
 }

@@ -224,7 +224,7 @@ class MariadbFaults(Faults):
     kind = "mariadb"
 
     def test_anchors_name_the_sessions_that_no_agent_heard_of(self) -> None:
-        current = {"named": "999999", "mark": "m", "positions": True}
+        current = {"named": "999999", "mark": "m", "proofs": True}
         self.bed.transfer_and_mark()
         prepared, promoted = Application(self.bed), Application(self.bed)
         self.bed.primary.agent.stop()

@@ -486,6 +486,7 @@ void ToProto(const AppSession& session, Finisher finisher, v1::AppHeld* out) {
   out->set_mark(mark.data(), mark.size());
   out->set_tells(session.tells());
   out->set_positions(session.reads_positions());
+  out->set_proofs(true);
   out->set_evidence(session.vote().evidence);
 }
 

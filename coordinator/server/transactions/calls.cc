@@ -139,7 +139,7 @@ void FillBranch(const BegunBranch& from, adapters::BranchTerms terms, v1::Regist
   terms.plans = mark.plans;
   terms.agent = {from.served.user, from.served.identity, from.served.server, from.verified};
   if (from.local_name) terms.promotion = {*from.local_name, from.served.names_database};
-  if (mark.positions) terms.proof = from.proof;  // Older clients parse the statements.
+  if (terms.mark && mark.proofs) terms.proof = from.proof;
   terms.run = from.run;
   terms.left_to_agent = from.left_to_agent;
   terms.anchor = from.served.names_database;
@@ -241,6 +241,7 @@ Result<BranchAsked> ReadBranch(const v1::BranchRequest& one) {
                 .tells = one.app_held().tells(),
                 .plans = one.app_held().plans(),
                 .positions = one.app_held().positions(),
+                .proofs = one.app_held().proofs(),
                 .run = history::TakeStamp(&evidence).run};
   return asked;
 }

@@ -25,6 +25,7 @@ struct SessionMark {
   bool tells = false;
   bool plans = false;
   bool positions = false;
+  bool proofs = false;
   std::string run{};  // Of the evidence that the session has presented.
 };
 

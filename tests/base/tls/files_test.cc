@@ -58,6 +58,15 @@ TEST_F(TlsFilesTest, AllProblemsOfTheFilesAreTold) {
   EXPECT_EQ(server.status().code(), Code::kFailedPrecondition);
 }
 
+TEST_F(TlsFilesTest, EmptyFilesAreRefused) {
+  const std::string empty = directory_.File("empty.pem");
+  std::ofstream(empty).close();
+  ASSERT_EQ(chmod(empty.c_str(), 0600), 0);
+  const auto is_empty = HasSubstr(empty + ": the file is empty");
+  EXPECT_THAT(CheckTlsFiles({empty, empty, empty}, Side::kServer),
+              ElementsAre(is_empty, is_empty, is_empty));
+}
+
 TEST_F(TlsFilesTest, HalfASetIsTold) {
   EXPECT_THAT(CheckTlsFiles({.ca_file = files_.ca_file}, Side::kServer),
               ElementsAre(HasSubstr("also needs tls_cert_file")));

@@ -65,7 +65,7 @@ class Session {
         const ageMs = Math.min(Math.floor(timers_js_1.performance.now() - this.since), 2 ** 32 - 1);
         return {
             connectionId: this.id, finisher, ageMs, mark: '', tells: false, plans: false, promoted: false, localName: '',
-            evidence: '', positions: false,
+            evidence: '', positions: false, proofs: false,
         };
     }
     /** For a branch that can vote for itself. `gtrid` is any transaction of the cluster that receives the description. */
@@ -75,7 +75,7 @@ class Session {
             return this.describe('APP');
         return {
             ...this.describe('APP'), mark, tells: true, evidence: this.evidence.get((0, exports.verifierOf)(gtrid, resource)) ?? '',
-            positions: family === 'mysql' || runWatched !== undefined,
+            positions: family === 'mysql' || runWatched !== undefined, proofs: true,
         };
     }
     loseMark() {

@@ -38,6 +38,7 @@ export interface AppHeld {
     localName: string;
     evidence: string;
     positions: boolean;
+    proofs: boolean;
 }
 export declare const AppHeld: Message<AppHeld>;
 export interface BranchRequest {

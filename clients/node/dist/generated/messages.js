@@ -54,6 +54,7 @@ exports.AppHeld = new codec_js_1.Message('AppHeld', [
     [8, 'localName', 'string', 'single'],
     [9, 'evidence', 'string', 'single'],
     [10, 'positions', 'bool', 'single'],
+    [11, 'proofs', 'bool', 'single'],
 ]);
 exports.BranchRequest = new codec_js_1.Message('BranchRequest', [
     [1, 'resource', 'string', 'single'],

@@ -65,7 +65,7 @@ export class Session {
     const ageMs = Math.min(Math.floor(performance.now() - this.since), 2 ** 32 - 1);
     return {
       connectionId: this.id, finisher, ageMs, mark: '', tells: false, plans: false, promoted: false, localName: '',
-      evidence: '', positions: false,
+      evidence: '', positions: false, proofs: false,
     };
   }
 
@@ -75,7 +75,7 @@ export class Session {
     if (!mark) return this.describe('APP');
     return {
       ...this.describe('APP'), mark, tells: true, evidence: this.evidence.get(verifierOf(gtrid, resource)) ?? '',
-      positions: family === 'mysql' || runWatched !== undefined,
+      positions: family === 'mysql' || runWatched !== undefined, proofs: true,
     };
   }
 

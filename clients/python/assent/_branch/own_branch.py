@@ -107,11 +107,12 @@ class OwnBranch:
         if driver.votes:
             held.mark, held.tells = driver.session.mark, driver.tells
             held.evidence = self.vote.evidence
+            held.proofs = bool(held.mark)
             held.positions = bool(held.mark) and driver.reads_positions()
 
     def withdraw_vote(self) -> None:
         self.held.mark = self.held.evidence = ""
-        self.held.tells = self.held.positions = False
+        self.held.tells = self.held.positions = self.held.proofs = False
 
     @property
     def fits_one_phase(self) -> bool:

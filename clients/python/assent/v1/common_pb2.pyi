@@ -105,7 +105,7 @@ class AcquireLockRequest(_message.Message):
     def __init__(self, name: _Optional[str] = ..., owner: _Optional[_Union[LockOwner, _Mapping]] = ..., shared: bool = ..., wait_ms: _Optional[int] = ..., label: _Optional[str] = ..., transaction_token: _Optional[str] = ..., confirms_grant: bool = ...) -> None: ...
 
 class AppHeld(_message.Message):
-    __slots__ = ["age_ms", "connection_id", "evidence", "finisher", "local_name", "mark", "plans", "positions", "promoted", "tells"]
+    __slots__ = ["age_ms", "connection_id", "evidence", "finisher", "local_name", "mark", "plans", "positions", "promoted", "proofs", "tells"]
     AGE_MS_FIELD_NUMBER: _ClassVar[int]
     CONNECTION_ID_FIELD_NUMBER: _ClassVar[int]
     EVIDENCE_FIELD_NUMBER: _ClassVar[int]
@@ -115,6 +115,7 @@ class AppHeld(_message.Message):
     PLANS_FIELD_NUMBER: _ClassVar[int]
     POSITIONS_FIELD_NUMBER: _ClassVar[int]
     PROMOTED_FIELD_NUMBER: _ClassVar[int]
+    PROOFS_FIELD_NUMBER: _ClassVar[int]
     TELLS_FIELD_NUMBER: _ClassVar[int]
     age_ms: int
     connection_id: str
@@ -125,8 +126,9 @@ class AppHeld(_message.Message):
     plans: bool
     positions: bool
     promoted: bool
+    proofs: bool
     tells: bool
-    def __init__(self, connection_id: _Optional[str] = ..., finisher: _Optional[_Union[Finisher, str]] = ..., age_ms: _Optional[int] = ..., mark: _Optional[str] = ..., tells: bool = ..., plans: bool = ..., promoted: bool = ..., local_name: _Optional[str] = ..., evidence: _Optional[str] = ..., positions: bool = ...) -> None: ...
+    def __init__(self, connection_id: _Optional[str] = ..., finisher: _Optional[_Union[Finisher, str]] = ..., age_ms: _Optional[int] = ..., mark: _Optional[str] = ..., tells: bool = ..., plans: bool = ..., promoted: bool = ..., local_name: _Optional[str] = ..., evidence: _Optional[str] = ..., positions: bool = ..., proofs: bool = ...) -> None: ...
 
 class BranchStatements(_message.Message):
     __slots__ = ["abandon", "begin", "check_primary", "check_writable", "commit", "mark", "one_phase_check", "one_phase_commit", "prepare", "prepare_tells", "rollback", "steps", "tag"]

@@ -19,14 +19,14 @@ type vote struct {
 func (b *Branch) OfferVote() {
 	if s := b.session; s.mark != "" && (s.Tells || !s.PostgreSQL) {
 		b.Held.Mark, b.Held.Tells, b.Held.Evidence = s.mark, s.Tells, s.evidence[b.vote.verifier]
-		b.Held.Positions = s.SeesNotices || !s.PostgreSQL
+		b.Held.Positions, b.Held.Proofs = s.SeesNotices || !s.PostgreSQL, true
 	}
 }
 
 // LeaveVoteToAgent is called before a registration. It undoes OfferVote.
 func (b *Branch) LeaveVoteToAgent(finisher pb.Finisher) {
 	b.Held.Mark, b.Held.Tells, b.Held.Evidence, b.Held.Positions = "", false, "", false
-	b.Held.Finisher = finisher
+	b.Held.Proofs, b.Held.Finisher = false, finisher
 }
 
 // Verified reports whether an agent has verified an earlier branch of this session.

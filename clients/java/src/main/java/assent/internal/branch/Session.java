@@ -65,7 +65,8 @@ final class Session {
 
   /** Requests own votes, unless the session no longer tries. */
   AppHeld.Builder addMark(AppHeld.Builder held) {
-    return held.setMark(mark).setEvidence(evidence).setPositions(!mark.isEmpty());
+    return held.setMark(mark).setEvidence(evidence).setPositions(!mark.isEmpty())
+        .setProofs(!mark.isEmpty());
   }
 
   /** The session was reset or replaced. */
