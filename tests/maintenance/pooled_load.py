@@ -1,0 +1,155 @@
+"""An application that is never restarted. It has one client, and SQLAlchemy's pools without
+pre-ping or recycling."""
+import itertools
+import random
+import threading
+from collections import Counter
+from concurrent.futures import Future, ThreadPoolExecutor
+from contextlib import ExitStack
+from typing import Any, Dict, Iterator, List, Optional, Sequence
+
+import assent
+import assent.sqlalchemy
+import sqlalchemy
+from assent_testkit.certificates import Certificate
+from assent_testkit.timeouts import HANG_TIMEOUT
+from owned_database import OwnedDatabase
+from sqlalchemy import text
+from sqlalchemy.orm import sessionmaker
+from transaction_record import Outcome, TransactionRecord
+
+WAYS = ("own", "promoted", "agent", "mixed")
+_POOL_SIZE = 3
+_ADDED_PER_TRANSACTION = 2
+_PAUSE, _PAUSE_AFTER_FAILURE = 0.05, 0.1  # Seconds. They limit the load.
+
+
+class _Worker:
+    def __init__(self, way: str) -> None:
+        self.way = way
+        self.streak: "Counter[str]" = Counter()  # Commits by resource since the last failure.
+        self.last_error: Optional[Exception] = None
+
+
+class PooledLoad(ExitStack):
+    """Each transaction writes to all of the first databases, and to some of the added ones."""
+
+    def __init__(self, coordinators: Sequence[str], certificate: Certificate,
+                 databases: Sequence[OwnedDatabase], record: TransactionRecord, seed: str) -> None:
+        super().__init__()
+        self._record = record
+        self._client = self.enter_context(assent.Client(
+            ",".join(coordinators), tls=assent.Tls(*certificate), safeguards=True))
+        self._sessions = sessionmaker(class_=assent.sqlalchemy.session_class(self._client))
+        self._plain_engines: Dict[str, sqlalchemy.Engine] = {}
+        self._session_engines: Dict[str, sqlalchemy.Engine] = {}
+        self._first = [database.name for database in databases]
+        self._added: List[str] = []
+        self._workers = [_Worker(way) for way in WAYS]
+        self._stopping = threading.Event()
+        self._engines = self.enter_context(ExitStack())
+        for database in databases:
+            self._open_pools(database)
+        threads = self.enter_context(ThreadPoolExecutor(len(WAYS)))
+        self.callback(self._stopping.set)
+        self._running: List[Future[None]] = [
+            threads.submit(self._work, worker, random.Random(f"{seed} {worker.way}"))
+            for worker in self._workers]
+
+    def add(self, database: OwnedDatabase) -> None:
+        self._open_pools(database)
+        self._added = [*self._added, database.name]
+
+    def _open_pools(self, database: OwnedDatabase) -> None:
+        database.run(*(f"INSERT INTO totals VALUES ('{way}', 0)" for way in WAYS))
+        self._plain_engines[database.name] = self._engine(database)
+        self._session_engines[database.name] = self._engine(
+            database, plugins=["assent"], assent_resource=database.name)
+
+    def _engine(self, database: OwnedDatabase, **options: Any) -> sqlalchemy.Engine:
+        engine = sqlalchemy.create_engine(database.url(database.app_user), pool_size=_POOL_SIZE,
+                                          **options)
+        self._engines.callback(engine.dispose)
+
+        def read_password(_dialect: Any, _record: Any, _args: Any, keys: Dict[str, Any]) -> None:
+            keys["password"] = database.password_file(database.app_user).read_text().strip()
+
+        sqlalchemy.event.listen(engine, "do_connect", read_password)
+        for connection in [engine.connect() for _ in range(_POOL_SIZE)]:
+            connection.close()
+        return engine
+
+    def count_anew(self) -> None:
+        for worker in self._workers:
+            worker.streak = Counter()
+
+    def lagging(self) -> List[str]:
+        """The ways that have not yet committed on every resource, without a failure in between,
+        more often than a pool has connections."""
+        for running in self._running:
+            if running.done():
+                running.result()
+        return [f"{worker.way} lacks commits on {', '.join(resources)}; its last error: "
+                f"{worker.last_error!r}" for worker in self._workers
+                if (resources := [name for name in self._first + self._added
+                                  if worker.streak[name] <= _POOL_SIZE])]
+
+    def is_running(self) -> bool:
+        return not any(running.done() for running in self._running)
+
+    def stop(self) -> None:
+        self._stopping.set()
+        for running in self._running:
+            running.result(HANG_TIMEOUT)
+
+    def _plans(self, choice: random.Random) -> Iterator[List[str]]:
+        for turn in itertools.count(0, _ADDED_PER_TRANSACTION):
+            added = self._added
+            resources = self._first + [added[(turn + offset) % len(added)]
+                                       for offset in range(min(_ADDED_PER_TRANSACTION, len(added)))]
+            yield choice.sample(resources, len(resources))
+
+    def _work(self, worker: _Worker, choice: random.Random) -> None:
+        write = {"own": self._on_own_connections, "promoted": self._in_a_session,
+                 "agent": self._through_the_agent, "mixed": self._in_both_ways}[worker.way]
+        for resources in self._plans(choice):
+            if self._stopping.wait(_PAUSE):
+                return
+            streak, entry = worker.streak, self._record.begin(worker.way, resources)
+            try:
+                write(resources, [f"INSERT INTO entries (id) VALUES ('{entry}')",
+                                  f"UPDATE totals SET n = n + 1 WHERE worker = '{worker.way}'"])
+            except (assent.Aborted, assent.OutcomeUnknown, sqlalchemy.exc.DBAPIError) as error:
+                unknown = isinstance(error, assent.OutcomeUnknown)
+                self._record.end(entry, Outcome.UNKNOWN if unknown else Outcome.FAILED)
+                worker.streak, worker.last_error = Counter(), error
+                self._stopping.wait(_PAUSE_AFTER_FAILURE)
+            else:
+                self._record.end(entry, Outcome.ACKNOWLEDGED)
+                streak.update(resources)
+
+    def _on_own_connections(self, resources: List[str], statements: List[str]) -> None:
+        with ExitStack() as taken:
+            connections = {name: taken.enter_context(self._plain_engines[name].connect())
+                           for name in resources}
+            with self._client.transaction(connections=connections):
+                for connection, sql in itertools.product(connections.values(), statements):
+                    connection.execute(text(sql))
+
+    def _in_a_session(self, resources: List[str], statements: List[str]) -> None:
+        with self._sessions(distributed=True) as session, session.begin():
+            for name, sql in itertools.product(resources, statements):
+                session.execute(text(sql), bind_arguments={"bind": self._session_engines[name]})
+
+    def _through_the_agent(self, resources: List[str], statements: List[str]) -> None:
+        with self._client.transaction() as tx:
+            for name, sql in itertools.product(resources, statements):
+                tx.execute(name, sql)
+
+    def _in_both_ways(self, resources: List[str], statements: List[str]) -> None:
+        first, *others = resources
+        with self._sessions(distributed=True) as session, session.begin():
+            for sql in statements:
+                session.execute(text(sql), bind_arguments={"bind": self._session_engines[first]})
+            for name, sql in itertools.product(others, statements):
+                assent.sqlalchemy.transaction(session).execute(name, sql)
