@@ -6,7 +6,7 @@ import threading
 from collections import Counter
 from concurrent.futures import Future, ThreadPoolExecutor
 from contextlib import ExitStack
-from typing import Any, Dict, Iterator, List, Optional, Sequence
+from typing import Any, Dict, List, Optional, Sequence
 
 import assent
 import assent.sqlalchemy
@@ -19,9 +19,8 @@ from sqlalchemy.orm import sessionmaker
 from transaction_record import Outcome, TransactionRecord
 
 WAYS = ("own", "promoted", "agent", "mixed")
-_POOL_SIZE = 3
-_ADDED_PER_TRANSACTION = 2
-_PAUSE, _PAUSE_AFTER_FAILURE = 0.05, 0.1  # Seconds. They limit the load.
+_POOL_SIZE = 2
+_PAUSE, _PAUSE_AFTER_FAILURE = 0.1, 0.1  # Seconds. They limit the load.
 
 
 class _Worker:
@@ -32,7 +31,7 @@ class _Worker:
 
 
 class PooledLoad(ExitStack):
-    """Each transaction writes to all of the first databases, and to some of the added ones."""
+    """Each transaction writes to every database that exists at its start, in a random order."""
 
     def __init__(self, coordinators: Sequence[str], certificate: Certificate,
                  databases: Sequence[OwnedDatabase], record: TransactionRecord, seed: str) -> None:
@@ -43,13 +42,12 @@ class PooledLoad(ExitStack):
         self._sessions = sessionmaker(class_=assent.sqlalchemy.session_class(self._client))
         self._plain_engines: Dict[str, sqlalchemy.Engine] = {}
         self._session_engines: Dict[str, sqlalchemy.Engine] = {}
-        self._first = [database.name for database in databases]
-        self._added: List[str] = []
+        self._resources: List[str] = []
         self._workers = [_Worker(way) for way in WAYS]
         self._stopping = threading.Event()
         self._engines = self.enter_context(ExitStack())
         for database in databases:
-            self._open_pools(database)
+            self.add(database)
         threads = self.enter_context(ThreadPoolExecutor(len(WAYS)))
         self.callback(self._stopping.set)
         self._running: List[Future[None]] = [
@@ -57,14 +55,11 @@ class PooledLoad(ExitStack):
             for worker in self._workers]
 
     def add(self, database: OwnedDatabase) -> None:
-        self._open_pools(database)
-        self._added = [*self._added, database.name]
-
-    def _open_pools(self, database: OwnedDatabase) -> None:
         database.run(*(f"INSERT INTO totals VALUES ('{way}', 0)" for way in WAYS))
         self._plain_engines[database.name] = self._engine(database)
         self._session_engines[database.name] = self._engine(
             database, plugins=["assent"], assent_resource=database.name)
+        self._resources.append(database.name)
 
     def _engine(self, database: OwnedDatabase, **options: Any) -> sqlalchemy.Engine:
         engine = sqlalchemy.create_engine(database.url(database.app_user), pool_size=_POOL_SIZE,
@@ -91,7 +86,7 @@ class PooledLoad(ExitStack):
                 running.result()
         return [f"{worker.way} lacks commits on {', '.join(resources)}; its last error: "
                 f"{worker.last_error!r}" for worker in self._workers
-                if (resources := [name for name in self._first + self._added
+                if (resources := [name for name in self._resources
                                   if worker.streak[name] <= _POOL_SIZE])]
 
     def is_running(self) -> bool:
@@ -102,19 +97,12 @@ class PooledLoad(ExitStack):
         for running in self._running:
             running.result(HANG_TIMEOUT)
 
-    def _plans(self, choice: random.Random) -> Iterator[List[str]]:
-        for turn in itertools.count(0, _ADDED_PER_TRANSACTION):
-            added = self._added
-            resources = self._first + [added[(turn + offset) % len(added)]
-                                       for offset in range(min(_ADDED_PER_TRANSACTION, len(added)))]
-            yield choice.sample(resources, len(resources))
-
     def _work(self, worker: _Worker, choice: random.Random) -> None:
         write = {"own": self._on_own_connections, "promoted": self._in_a_session,
                  "agent": self._through_the_agent, "mixed": self._in_both_ways}[worker.way]
-        for resources in self._plans(choice):
-            if self._stopping.wait(_PAUSE):
-                return
+        while not self._stopping.wait(_PAUSE):
+            resources = self._resources.copy()
+            choice.shuffle(resources)
             streak, entry = worker.streak, self._record.begin(worker.way, resources)
             try:
                 write(resources, [f"INSERT INTO entries (id) VALUES ('{entry}')",
