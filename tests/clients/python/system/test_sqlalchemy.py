@@ -372,6 +372,17 @@ class LostSessions(WithEngines, unittest.IsolatedAsyncioTestCase):
             self.assertEqual(errors, [None, None], driver)
         self.assert_kept("a", "a")
 
+    def test_a_loss_after_the_commit_does_not_fail_the_close(self) -> None:
+        for resource, driver in zip(RESOURCES, ("psycopg2", "pymysql")):
+            engine = self.engine(driver)
+            with engine.connect() as connection:
+                with self.client.transaction(connections={resource: connection}):
+                    connection.execute(sa.text(insert("a")))
+                    session_id = connection.scalar(sa.text(SESSION_ID[resource]))
+                self.kill_session(resource, session_id)
+            self.assertEqual(engine.pool.checkedout(), 0)
+        self.assert_kept("a", "a")
+
     async def test_asyncio(self) -> None:
         client = await self.enterAsyncContext(async_client(self.cluster))
         for resource, driver in zip(RESOURCES, ("asyncpg", "aiomysql")):

@@ -140,6 +140,8 @@ class PassedConnection:
             private.ALCHEMY_POOLED.set(connection, self.checkout.pooled)
             if not usable:
                 connection.invalidate()
+            elif kept:
+                common.kept_connections.add(connection)
             if self._close_requested:
                 connection.close()
 

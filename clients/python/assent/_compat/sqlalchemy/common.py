@@ -1,11 +1,13 @@
 """What passed connections and registered engines share: the hooks on Connection, and the end of a
 Session."""
 import functools
+import weakref
 from typing import Any, Callable, List
 
 from sqlalchemy import event, inspect, util
 from sqlalchemy.engine import Connection, Engine
 from sqlalchemy.engine.default import DefaultDialect
+from sqlalchemy.exc import DBAPIError
 from sqlalchemy.orm import Session
 
 from ..._branch.guard import guard_of
@@ -14,6 +16,9 @@ from ..._transaction import running
 from ..._transaction.unit import Unit
 from ..._values import private
 from .lease import lease_of, reported
+
+# Passed Connections whose work has been kept. SQLAlchemy still takes their transaction for open.
+kept_connections: "weakref.WeakSet[Any]" = weakref.WeakSet()
 
 
 async def run(unit: Unit, engine: Any, function: Callable[..., Any], *args: Any) -> Any:
@@ -88,7 +93,19 @@ def _close(original: Any, connection: Any) -> None:
         lease.close()  # Before the implicit rollback.
     elif lease is not None:
         lease.commit()
+    elif connection in kept_connections:
+        _end_leftover_transaction(connection)
     original(connection)
+
+
+def _end_leftover_transaction(connection: Any) -> None:
+    """If close() raised for a lost session, the commit before it would seem to have failed."""
+    try:
+        if connection.get_transaction() is not None:
+            connection.get_transaction().close()
+    except DBAPIError as error:
+        if not error.connection_invalidated:
+            raise
 
 
 def _close_session(original: Any, session: Any) -> None:
