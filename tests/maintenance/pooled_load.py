@@ -1,6 +1,7 @@
 """An application that is never restarted. It has one client, and SQLAlchemy's pools without
 pre-ping or recycling."""
 import itertools
+import logging
 import random
 import threading
 from collections import Counter
@@ -21,6 +22,9 @@ from transaction_record import Outcome, TransactionRecord
 WAYS = ("own", "promoted", "agent", "mixed")
 _POOL_SIZE = 2
 _PAUSE, _PAUSE_AFTER_FAILURE = 0.1, 0.1  # Seconds. They limit the load.
+
+# The pools print a traceback for each connection that an event has closed.
+logging.getLogger("sqlalchemy.pool").setLevel(logging.CRITICAL)
 
 
 class _Worker:
