@@ -13,7 +13,7 @@ from assent_testkit.timeouts import HANG_TIMEOUT
 from assent_testkit.waiting import wait_until
 from database_service import DATABASE_PREFIX, DatabaseService
 from owned_database import OwnedDatabase
-from pooled_load import PooledLoad
+from pooled_load import POOL_SIZE, PooledLoad
 from secured_cluster import SecuredCluster
 from transaction_record import TransactionRecord
 
@@ -56,7 +56,7 @@ class MaintainedSite:
         except Exception as error:
             lines = [f"seed {self.seed}, {name}: {error}", *self.cluster.findings()]
             if self.load.is_running():
-                lines += self.load.lagging()
+                lines += self.load.lagging(POOL_SIZE + 1)
             raise AssertionError("\n".join(lines)) from error
 
     def wait_for_commits(self) -> None:
@@ -67,21 +67,25 @@ class MaintainedSite:
         """Returns the seconds that it took, and the codes of the findings meanwhile."""
         seen: Set[str] = set()
 
-        def has_recovered() -> bool:
-            findings = self.cluster.findings()
-            seen.update(finding.partition(":")[0] for finding in findings)
-            if findings or self.load.lagging():
-                time.sleep(0.25)  # Each look starts a process.
-                return False
-            return True
+        def has_recovered(commits: int) -> bool:
+            if not self.load.lagging(commits):
+                findings = self.cluster.findings()
+                seen.update(finding.partition(":")[0] for finding in findings)
+                if not findings:
+                    return True
+            time.sleep(0.25)
+            return False
 
         start = time.monotonic()
         self.load.count_anew()
-        wait_until("transactions commit and health is ok", has_recovered, RECOVERY_SECONDS)
+        wait_until("transactions commit and health is ok", lambda: has_recovered(1),
+                   RECOVERY_SECONDS)
         seconds = time.monotonic() - start
         time.sleep(_CONFIRMATION_SECONDS)
-        wait_until("transactions still commit and health is still ok", has_recovered,
-                   RECOVERY_SECONDS - seconds)
+        wait_until("every pooled connection works, and health is still ok",
+                   lambda: has_recovered(POOL_SIZE + 1))
+        if self.load.last_failure > start + RECOVERY_SECONDS:
+            raise AssertionError(f"not within {RECOVERY_SECONDS} s: transactions cease to fail")
         return seconds, seen
 
     def require_equal_data(self) -> None:

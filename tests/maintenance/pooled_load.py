@@ -4,6 +4,7 @@ import itertools
 import logging
 import random
 import threading
+import time
 from collections import Counter
 from concurrent.futures import Future, ThreadPoolExecutor
 from contextlib import ExitStack
@@ -20,7 +21,7 @@ from sqlalchemy.orm import sessionmaker
 from transaction_record import Outcome, TransactionRecord
 
 WAYS = ("own", "promoted", "agent", "mixed")
-_POOL_SIZE = 2
+POOL_SIZE = 2
 _PAUSE, _PAUSE_AFTER_FAILURE = 0.1, 0.1  # Seconds. They limit the load.
 
 # The pools print a traceback for each connection that an event has closed.
@@ -40,6 +41,7 @@ class PooledLoad(ExitStack):
     def __init__(self, coordinators: Sequence[str], certificate: Certificate,
                  databases: Sequence[OwnedDatabase], record: TransactionRecord, seed: str) -> None:
         super().__init__()
+        self.last_failure = 0.0  # On the monotonic clock.
         self._record = record
         self._client = self.enter_context(assent.Client(
             ",".join(coordinators), tls=assent.Tls(*certificate), safeguards=True))
@@ -66,7 +68,7 @@ class PooledLoad(ExitStack):
         self._resources.append(database.name)
 
     def _engine(self, database: OwnedDatabase, **options: Any) -> sqlalchemy.Engine:
-        engine = sqlalchemy.create_engine(database.url(database.app_user), pool_size=_POOL_SIZE,
+        engine = sqlalchemy.create_engine(database.url(database.app_user), pool_size=POOL_SIZE,
                                           **options)
         self._engines.callback(engine.dispose)
 
@@ -74,7 +76,7 @@ class PooledLoad(ExitStack):
             keys["password"] = database.password_file(database.app_user).read_text().strip()
 
         sqlalchemy.event.listen(engine, "do_connect", read_password)
-        for connection in [engine.connect() for _ in range(_POOL_SIZE)]:
+        for connection in [engine.connect() for _ in range(POOL_SIZE)]:
             connection.close()
         return engine
 
@@ -82,16 +84,15 @@ class PooledLoad(ExitStack):
         for worker in self._workers:
             worker.streak = Counter()
 
-    def lagging(self) -> List[str]:
-        """The ways that have not yet committed on every resource, without a failure in between,
-        more often than a pool has connections."""
+    def lagging(self, commits: int = 1) -> List[str]:
+        """The ways that lack this many consecutive commits on a resource since `count_anew`."""
         for running in self._running:
             if running.done():
                 running.result()
         return [f"{worker.way} lacks commits on {', '.join(resources)}; its last error: "
                 f"{worker.last_error!r}" for worker in self._workers
                 if (resources := [name for name in self._resources
-                                  if worker.streak[name] <= _POOL_SIZE])]
+                                  if worker.streak[name] < commits])]
 
     def is_running(self) -> bool:
         return not any(running.done() for running in self._running)
@@ -115,6 +116,7 @@ class PooledLoad(ExitStack):
                 unknown = isinstance(error, assent.OutcomeUnknown)
                 self._record.end(entry, Outcome.UNKNOWN if unknown else Outcome.FAILED)
                 worker.streak, worker.last_error = Counter(), error
+                self.last_failure = time.monotonic()
                 self._stopping.wait(_PAUSE_AFTER_FAILURE)
             else:
                 self._record.end(entry, Outcome.ACKNOWLEDGED)
