@@ -21,6 +21,10 @@ policy = policy
 """
 
 
+def _asn1_time(seconds: float) -> str:
+    return time.strftime("%y%m%d%H%M%SZ", time.gmtime(seconds))
+
+
 class InstalledCertificate:
     def __init__(self, authority: Authority, role: str, name: str, *options: str) -> None:
         self.name = name
@@ -36,7 +40,7 @@ class InstalledCertificate:
         shutil.copy(self._issued.cert_file, self.files.cert_file)
         shutil.copy(self._issued.key_file, self.files.key_file)
 
-    def expire_in(self, seconds: float) -> float:
+    def expire_in(self, seconds: float, age: float = 0) -> float:
         """Stands for the passing of a year, and returns the time of the expiry. OpenSSL signs the
         certificate again, because the shortest period of `assentctl certs` is a day."""
         expiry = math.ceil(time.time() + seconds)
@@ -52,7 +56,7 @@ class InstalledCertificate:
                     "-key", self.files.key_file, "-out", "request")
             openssl("ca", "-batch", "-config", "config", "-rand_serial", "-preserveDN", "-notext",
                     "-cert", self.files.ca_file, "-keyfile", f"{self._authority.directory}/ca.key",
-                    "-enddate", time.strftime("%y%m%d%H%M%SZ", time.gmtime(expiry)),
+                    "-startdate", _asn1_time(time.time() - age), "-enddate", _asn1_time(expiry),
                     "-in", "request", "-out", "signed")
             shutil.copy(Path(directory, "signed"), self.files.cert_file)
         return expiry
