@@ -46,6 +46,9 @@ class Warnings(unittest.TestCase):
             return "caller shop: expires in 20 days" in str(cluster.findings())
 
         cluster = self.enterContext(SecuredCluster())
+        wait_until("every node has read its files", lambda: sum(
+            finding.startswith("node_problem") and "tls_cert_file" in finding
+            for finding in cluster.findings()) == len(cluster.nodes))
         for one in cluster.certificates:
             one.renew()
         certificate = cluster.service_certificate
