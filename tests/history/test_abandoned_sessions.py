@@ -45,7 +45,8 @@ class Application:
         self.begun = self.bed.begin("", timeout_ms=timeout_ms, branches=[
             {"resource": "bank", "app_held": {"connection_id": named or self.id, **app_held}}])
         self.sql = self.begun.branches[0].statements
-        self.run(*self.sql.begin, *self.sql.steps.promote, *(self.sql.tag if tag else ()), self.lock_sql)
+        self.run(*self.sql.begin, *self.sql.steps.promote, *(self.sql.tag if tag else ()),
+                 self.lock_sql)
         return self
 
     def promote(self, **options: Any) -> "Application":
