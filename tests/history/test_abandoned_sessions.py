@@ -225,13 +225,13 @@ class MariadbFaults(Faults):
     kind = "mariadb"
 
     def test_anchors_name_the_sessions_that_no_agent_heard_of(self) -> None:
-        current = {"named": "999999", "mark": "m", "proofs": True}
+        current: Any = {"mark": "m", "proofs": True}
         self.bed.transfer_and_mark()
         prepared, promoted = Application(self.bed), Application(self.bed)
         self.bed.primary.agent.stop()
-        prepared.begin(**{**current, "named": prepared.id})
+        prepared.begin(**current)
         prepared.run(prepared.sql.mark, *prepared.sql.prepare)
-        promoted.promote(**current)
+        promoted.promote(named="999999", **current)
         self.bed.node.stop()
         self.bed.node.start()
         self.bed.primary.agent.start()

@@ -22,13 +22,17 @@ class Warnings(unittest.TestCase):
                         connections={"bank": connection}, local_first=True) as tx:
                     connection.cursor().execute(insert(unique()))
                     tx.execute("ledger", insert(unique()))
+
+        def warns() -> bool:
+            try_to_commit()
             time.sleep(0.2)
+            return "resource_failing" in bed.findings()
 
         bed = self.enterContext(Installation("mariadb", setup=(
             "CREATE USER shop", "GRANT INSERT ON entries TO shop")))
         bed.wait_until_healthy()
         database, client = bed.primary.database, self.enterContext(bed.client_of(bed.primary))
-        bed.expect("health warns", lambda: try_to_commit() or "resource_failing" in bed.findings())
+        bed.expect("health warns", warns)
         self.assertEqual(database.entries(), set())
         database.run("GRANT INSERT ON assent_names TO shop")
         try_to_commit()
