@@ -92,6 +92,6 @@ final class RoundTripsTest {
   @Test
   void eightAreSequentialIfMariadbIsFirst() {
     assertReaches(List.of(4, 5, List.of("Begin", "Commit")), false);
-    assertOverlaps(false, "WHERE FALSE");
+    assertOverlaps(false, "assent_names (name, gid) VALUES (LEFT(");
   }
 }
