@@ -6,6 +6,7 @@
 #include <sstream>
 
 #include "adapters/common/history.h"
+#include "adapters/common/tables.h"
 #include "tests/support/bank/bank.h"
 #include "tests/support/databases/mariadb_server.h"
 #include "tests/support/inputs/doc_page.h"
@@ -95,8 +96,9 @@ void BackupPointTest::BackUpAndRestore(double* held_ms) {
   ASSERT_TRUE((*copy_pg)->Stop().ok());
   auto copy_my = MariadbServer::Create({.log_bin = true, .settings = {{"server-id", "2"}}});
   ASSERT_TRUE(copy_my.ok()) << copy_my.status().ToString();
-  // The only table that a backup would have by now.
+  // The only tables that a backup would have by now.
   Run(**copy_my, std::string("CREATE TABLE assent_history") + adapters::kMarkTableDefinition);
+  Run(**copy_my, adapters::NamesTableSql("assent_names"));
   const auto at = House().mariadb().Query("SHOW MASTER STATUS");
   ASSERT_TRUE(at.ok());
   Run(**copy_my, "CHANGE MASTER TO MASTER_HOST='127.0.0.1', MASTER_USER='root', MASTER_PORT=" +
