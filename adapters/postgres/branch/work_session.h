@@ -110,8 +110,8 @@ class PostgresWorkSession final : public WorkSession {
 
   PrepareAnswer No(WorkError error);
   PrepareAnswer Yes(const GivenVote& vote);
-  // From the result of the last of StepsToPrepare(). The vote's end position is not known yet.
   history::Proof Proof() const;
+  // From the result of the last of StepsToPrepare(). The vote's end position is not known yet.
   GivenVote VoteOf(const PgResult& answer) const;
   // Ends a branch that certainly wrote nothing. Returns nullopt if that is not certain.
   std::optional<PrepareAnswer> TryReadOnly();
