@@ -36,15 +36,39 @@ std::string PostgresRoleSql(const std::string& name, const std::string& options 
                  options, ";\n  END IF;\n"});
 }
 
+// ALTER TABLE would block branches, and only an owner may replace a function, so existing objects
+// get only their grants. A schema that the agent has created is left to the agent.
+std::string PostgresTableSql(std::string_view table, const std::vector<std::string>& statements,
+                             const std::string& agent_grant, std::string_view function = "") {
+  const std::string_view schema = table.substr(0, table.find('.'));
+  std::string exists = Concat({"pg_catalog.to_regclass('", table, "') IS NOT NULL"});
+  if (!function.empty()) {
+    exists += Concat({" AND pg_catalog.to_regprocedure('", function, "') IS NOT NULL"});
+  }
+  std::string creation;
+  std::string grants;
+  for (const std::string& statement : statements)
+    (statement.starts_with("GRANT") ? grants : creation) += "    " + statement + ";\n";
+  return Concat({"DO $table$\nBEGIN\n  IF NOT (", exists,
+                 ") AND pg_catalog.has_schema_privilege(pg_catalog.to_regnamespace('", schema,
+                 "'), 'CREATE') IS NOT FALSE THEN\n", creation, "  END IF;\n  IF ", exists,
+                 " THEN\n", grants, "    ", agent_grant, ";\n  END IF;\nEND $table$"});
+}
+
 std::string PostgresInstallation(const InstallationRoles& roles) {
   const std::string creation =
       Concat({"DO $$\nBEGIN\n", PostgresRoleSql(roles.app), PostgresRoleSql(roles.agent),
               PostgresRoleSql(roles.publisher, " IN ROLE " + roles.app), "END $$"});
-  return ScriptOf({std::string(kCheckPublications), creation}) + ScriptOf(PostgresMarkTableSql()) +
-         ScriptOf(PostgresCommitTableSql()) + ScriptOf(PostgresOrderTableSql()) +
-         ScriptOf({GrantTo(roles.agent, Concat({"INSERT, UPDATE ON ", kPostgresMarkTable})),
-                   GrantTo(roles.agent, Concat({"DELETE ON ", kPostgresCommitTable})),
-                   GrantTo(roles.agent, Concat({"DELETE ON ", kPostgresOrderTable}))});
+  const auto allow = [&](std::string_view privileges, std::string_view table) {
+    return GrantTo(roles.agent, Concat({privileges, " ON ", table}));
+  };
+  return ScriptOf({std::string(kCheckPublications), creation,
+                   PostgresTableSql(kPostgresMarkTable, PostgresMarkTableSql(),
+                                    allow("INSERT, UPDATE", kPostgresMarkTable)),
+                   PostgresTableSql(kPostgresCommitTable, PostgresCommitTableSql(),
+                                    allow("DELETE", kPostgresCommitTable), kPostgresNoteCommit),
+                   PostgresTableSql(kPostgresOrderTable, PostgresOrderTableSql(),
+                                    allow("DELETE", kPostgresOrderTable))});
 }
 
 // On MariaDB a user has only one default role, so the publisher's includes the application's.

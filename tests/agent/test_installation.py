@@ -164,6 +164,22 @@ class OnPostgresql(Installed, unittest.TestCase):
         self.run_script("SET assent.subscribers_ready = on;\n"
                         + assentctl("resource", "script", "postgresql", "bank"))
 
+    def test_a_repetition_needs_neither_a_lock_nor_the_ownership_of_a_table(self) -> None:
+        def give_to(owner):
+            self.server.run(*(f"ALTER {name} OWNER TO {owner}" for name in (
+                "SCHEMA assent_history", "TABLE assent_history.marks",
+                "TABLE assent_history.commits", "FUNCTION assent_history.note_commit")))
+
+        script = assentctl("resource", "script", "postgresql", "bank")
+        branch = self.connect()
+        branch.autocommit = False
+        branch.cursor().execute("SELECT assent_history.note_commit()")
+        self.run_script("SET lock_timeout = '5s';\n" + script)
+        branch.rollback()
+        give_to("assent")
+        self.addCleanup(give_to, "admin")
+        self.run_script(script)
+
     def test_doctor_reports_an_inherited_branch_that_blocks_serializable_transactions(self) -> None:
         # The lock by which a branch uses a guard. That guard has ended with an earlier run.
         self.server.run("BEGIN", "SELECT pg_advisory_xact_lock_shared(1095978546, 7)",

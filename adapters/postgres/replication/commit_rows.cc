@@ -8,9 +8,6 @@
 namespace assent::adapters::postgres {
 namespace {
 
-constexpr char kSettings[] =
-    "SET TRANSACTION ISOLATION LEVEL READ COMMITTED; SET LOCAL lock_timeout = '1s'; ";
-
 enum class TableState : uint8_t { kUsable, kCreatable, kUnusable };
 
 // A subscriber stops at a change to a table that it lacks.
@@ -35,7 +32,7 @@ TableState StateOf(Connection& connection) {
 bool PrepareCommitRows(Connection& connection, bool may_create) {
   const TableState state = StateOf(connection);
   if (state != TableState::kCreatable || !may_create) return state == TableState::kUsable;
-  std::string sql = kSettings;
+  std::string sql = kHistorySettings;
   for (const std::string& statement : PostgresCommitTableSql()) sql += statement + "; ";
   (void)connection.Run(sql);  // Another agent may be first.
   return StateOf(connection) == TableState::kUsable;
@@ -60,7 +57,7 @@ Result<CommitRows> ReadCommitRows(Connection& connection, const std::string& xid
 // The age allows for the time from PREPARE to the decision, and for the marks of other groups.
 void DeleteOldCommitRows(Connection& connection) {
   (void)connection.Run(
-      Concat({kSettings, "SET LOCAL synchronous_commit = off; DELETE FROM ", kPostgresCommitTable,
+      Concat({kHistorySettings, "SET LOCAL synchronous_commit = off; DELETE FROM ", kPostgresCommitTable,
               " WHERE written NOT BETWEEN now() - interval '30 s' AND now() + interval '30 s'"}));
 }
 

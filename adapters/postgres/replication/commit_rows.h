@@ -11,6 +11,10 @@
 
 namespace assent::adapters::postgres {
 
+// Begins each of the agent's changes in the schema assent_history.
+inline constexpr char kHistorySettings[] =
+    "SET TRANSACTION ISOLATION LEVEL READ COMMITTED; SET LOCAL lock_timeout = '1s'; ";
+
 // Whether every role can insert its row, and this user can read and delete the rows. With
 // `may_create`, it first creates a missing table.
 bool PrepareCommitRows(Connection& connection, bool may_create);

@@ -14,9 +14,6 @@ namespace {
 
 using history::Presence;
 
-constexpr char kMarkSettings[] =
-    "SET TRANSACTION ISOLATION LEVEL READ COMMITTED; SET LOCAL lock_timeout = '1s'; ";
-
 // Whether the server's timeline forked at or after `position`. Only the next timeline is known to
 // have forked from that of the position.
 bool ForkedAfter(const ServerFacts& server, std::string_view position, char separator) {
@@ -77,7 +74,7 @@ Result<history::Report> HistoryCheck::Run(const history::Query& query, const Ser
   if (!MayWriteMark(query, report)) return report;
   connection_.ForgetReports();
   const auto written =
-      connection_.Run(kMarkSettings + WriteMarkSql(kPostgresMarkTable, MarkKey(resource_, query),
+      connection_.Run(kHistorySettings + WriteMarkSql(kPostgresMarkTable, MarkKey(resource_, query),
                                                    *report.row, *query.write));
   // The coordinators must not log a mark that the synchronous standby may lack: after a lossless
   // failover, the new primary must have every logged mark.
@@ -142,7 +139,7 @@ Status HistoryCheck::ReadRow(const history::Query& query, history::Report* repor
 }
 
 Status HistoryCheck::CreateTable() {
-  std::string sql = kMarkSettings;
+  std::string sql = kHistorySettings;
   // CREATE SCHEMA IF NOT EXISTS needs its privilege even if the schema exists.
   const std::vector<std::string> statements = PostgresMarkTableSql();
   for (size_t i = has_schema_ ? 1 : 0; i < statements.size(); ++i) sql += statements[i] + "; ";
