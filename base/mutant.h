@@ -205,6 +205,9 @@ namespace assent {
   X(kRelayDiscardsRejected, "relay_discards_rejected")                                             \
   X(kRelaySendsWholeLane, "relay_sends_whole_lane")                                                \
   X(kRelayNeverBlocks, "relay_never_blocks")                                                       \
+  X(kRelayGivesUpOnCancel, "relay_gives_up_on_cancel")                                             \
+  X(kRelayPassesParked, "relay_passes_parked")                                                     \
+  X(kRelayIgnoresRefusal, "relay_ignores_refusal")                                                 \
   X(kRelayReadsUnflushed, "relay_reads_unflushed")                                                 \
   X(kSealEndsAtDecision, "seal_ends_at_decision")                                                  \
   /* Crashes of MariaDB: docs/internals/promotion.md. */                                           \

@@ -86,7 +86,8 @@ Poster::~Poster() {
 void Poster::Configure(Transfer& transfer) const {
   transfer.Set(CURLOPT_URL, options_.url.c_str());
   transfer.Set(CURLOPT_PROTOCOLS_STR, "http,https");
-  transfer.Set(CURLOPT_PROXY, "");  // Overrides the environment.
+  transfer.Set(CURLOPT_PROXY, options_.proxy.c_str());  // Both override the environment.
+  transfer.Set(CURLOPT_NOPROXY, "");
   // With HTTP/2, a connection that has gone silent would be reused after its requests time out.
   transfer.Set(CURLOPT_HTTP_VERSION, static_cast<long>(CURL_HTTP_VERSION_1_1));
   transfer.Set(CURLOPT_USERAGENT, options_.user_agent.c_str());
@@ -141,9 +142,12 @@ void Poster::Start(size_t tag, PostRequest request) {
   transfers_.emplace(easy, std::move(transfer));
 }
 
-std::vector<PostOutcome> Poster::Wait() {
+std::vector<PostOutcome> Poster::Wait(MonotonicTime until) {
   // libcurl shortens the wait to its next timer, which is immediate for a new request.
-  curl_multi_poll(multi_, nullptr, 0, 1000, nullptr);
+  const MonotonicTime now = std::chrono::steady_clock::now();
+  const auto timeout = std::chrono::ceil<std::chrono::milliseconds>(
+      std::clamp(until, now, now + std::chrono::seconds(1)) - now);
+  curl_multi_poll(multi_, nullptr, 0, static_cast<int>(timeout.count()), nullptr);
   int count = 0;
   curl_multi_perform(multi_, &count);
   std::vector<PostOutcome> outcomes;

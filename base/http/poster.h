@@ -12,11 +12,14 @@
 #include <utility>
 #include <vector>
 
+#include "base/clock.h"
+
 namespace assent::http {
 
 struct PosterOptions {
   std::string url;
   std::string user_agent;
+  std::string proxy{};    // A URL. Empty: none, whatever the environment says.
   std::string ca_file{};  // Empty: the system's authorities.
   // Without ca_file, these replace the locations of the system's authorities unless they are empty.
   std::string system_ca_file{};
@@ -64,8 +67,9 @@ class Poster {
 
   // The outcome of the request carries `tag`.
   void Start(size_t tag, PostRequest request);
-  // Waits for progress or for Wake, and returns the requests that have ended, if any.
-  std::vector<PostOutcome> Wait();
+  // Waits for progress, for Wake or until `until`, and returns the requests that have ended, if
+  // any.
+  std::vector<PostOutcome> Wait(MonotonicTime until = MonotonicTime::max());
   void Wake();
   // Drops the requests in flight.
   void Abandon();

@@ -80,6 +80,8 @@ void DescribeResource(OptionSet& program, ResourceArguments& arguments) {
       "init", "Create the table for `witness = true` now, or print the SQL to do so");
   init.Add("outbox", &arguments.parts.outbox, "Instead, install the outbox and assent_publish");
   init.Add("inbox", &arguments.parts.inbox, "Instead, install the inbox and assent_step");
+  init.Add("upgrade", &arguments.parts.upgrade,
+           "With --outbox: also upgrade an outbox of 0.4.0; its agents can then no longer deliver");
   init.Add("print", &arguments.print, "With --outbox or --inbox: only print the SQL");
   init.Add("agent_user", &arguments.agent_user,
            "With --print: add the grants for this database user of the agents")
@@ -158,6 +160,8 @@ int RunResource(std::string_view command, const ResourceArguments& arguments,
     return report(connection.RemoveResource(request),
                   "removed " + agent + "resource " + arguments.resource);
   }
+  if (arguments.parts.upgrade && !arguments.parts.outbox)
+    return io.Fail(InvalidArgument("--upgrade needs --outbox"));
   if (arguments.parts.outbox || arguments.parts.inbox) {
     OutboxArguments install;
     install.resource = arguments.resource;

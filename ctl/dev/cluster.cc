@@ -189,7 +189,8 @@ Status Cluster::StartAgent(const std::string& coordinator, const std::string& li
 Status Cluster::InstallOutboxes() {
   if (!destinations_) return Ok();
   for (const std::string& name : given_.resources()) {
-    Status status = Install(name, {.outbox = true, .inbox = true}, "assentctl dev", *connection_);
+    Status status = Install(name, {.outbox = true, .inbox = true, .upgrade = true}, "assentctl dev",
+                            *connection_);
     if (!status.ok()) return status;
   }
   return Ok();

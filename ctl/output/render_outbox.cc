@@ -13,13 +13,14 @@ namespace {
 
 std::string OutboxDestinationsText(const v1::OutboxReply& reply) {
   std::vector<Cells> rows = {
-      {"DESTINATION", "STATE", "MESSAGES", "OLDEST", "BLOCKED KEYS", "PROBLEM"}};
+      {"DESTINATION", "STATE", "MESSAGES", "OLDEST", "BLOCKED KEYS", "DEAD LETTERS", "PROBLEM"}};
   for (const v1::OutboxDestination& one : reply.destinations()) {
     const bool capped = one.messages() >= 100'000;
     rows.push_back({Visible(one.name()), one.paused() ? "paused" : "active",
                     std::to_string(one.messages()) + (capped ? "+" : ""),
                     one.messages() == 0 ? "-" : Duration(one.oldest_age_ms()),
-                    std::to_string(one.blocked_keys()), OrDash(one.problem())});
+                    std::to_string(one.blocked_keys()), std::to_string(one.dead_letters()),
+                    OrDash(one.problem())});
   }
   return Table(rows);
 }
@@ -28,13 +29,17 @@ std::string OutboxMessagesText(const v1::OutboxReply& reply) {
   std::vector<Cells> rows = {{"ID", "KEY", "KIND", "BYTES", "AGE", "FAILURES", "WAITS FOR"}};
   std::string contents;
   for (const v1::OutboxMessage& one : reply.messages()) {
-    const std::string kind = one.operation() + (one.action().empty() ? "" : " " + one.action());
+    const std::string kind = (one.dead() ? "dead " : "") +
+                             (one.tombstone() ? "tombstone" : one.operation()) +
+                             (one.action().empty() ? "" : " " + one.action()) +
+                             (one.has_route() ? " to " + one.route() : "");
     rows.push_back(
         {Visible(one.id()), OrDash(one.key()), Visible(kind), std::to_string(one.payload_bytes()),
          Duration(one.age_ms()), std::to_string(one.failures()),
          OrDash(one.sealed_by().empty() ? one.blocked_by() : "transaction " + one.sealed_by())});
     for (const std::string& header : one.headers()) contents += "header: " + Visible(header) + "\n";
     if (one.has_payload()) contents += "payload: " + Visible(one.payload()) + "\n";
+    if (one.has_response()) contents += "response: " + Visible(one.response()) + "\n";
   }
   return Table(rows) + contents;
 }
@@ -60,6 +65,7 @@ std::string OutboxJson(const v1::OutboxReply& reply) {
                             {"messages", one.messages()},
                             {"oldest_age_ms", one.oldest_age_ms()},
                             {"blocked_keys", one.blocked_keys()},
+                            {"dead_letters", one.dead_letters()},
                             {"problem", one.problem()}});
   }
   Json messages = Json::array();
@@ -72,7 +78,11 @@ std::string OutboxJson(const v1::OutboxReply& reply) {
                     {"age_ms", one.age_ms()},
                     {"sealed_by", one.sealed_by()},
                     {"failures", one.failures()},
-                    {"blocked_by", one.blocked_by()}};
+                    {"blocked_by", one.blocked_by()},
+                    {"route", one.has_route() ? Json(one.route()) : Json()},
+                    {"tombstone", one.tombstone()},
+                    {"dead", one.dead()}};
+    if (one.has_response()) message["response"] = Visible(one.response());
     if (one.has_payload()) {
       message["headers"] = StringArray(one.headers());
       message["payload_base64"] = absl::Base64Escape(one.payload());

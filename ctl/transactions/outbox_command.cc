@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <chrono>
 #include <thread>
+#include <utility>
 #include <vector>
 
 #include "adapters/common/kinds.h"
@@ -33,7 +34,8 @@ constexpr OutboxVerb kOutboxVerbs[] = {
     {"release", OutboxRequest::RELEASE,
      "Send the held messages of a transaction that is not known to have committed everywhere",
      "released"},
-    {"discard", OutboxRequest::DISCARD, "Delete one undelivered message", "discarded"},
+    {"discard", OutboxRequest::DISCARD, "Delete undelivered messages", "discarded"},
+    {"replay", OutboxRequest::REPLAY, "Deliver dead letters again", "replaying"},
     {"remove", OutboxRequest::REMOVE, "Refuse further messages for a retired destination",
      "removed"},
 };
@@ -45,19 +47,29 @@ int FailOutbox(const Status& status, const Io& io) {
 }
 
 int ListOutbox(const OutboxArguments& arguments, Connection& connection, const Io& io) {
-  if (arguments.blocked && arguments.destination.empty()) {
-    return io.Fail(InvalidArgument("--blocked lists the messages of one destination: name it"));
+  if (arguments.blocked && arguments.dead) {
+    return io.Fail(InvalidArgument("--blocked and --dead are both given: keep one"));
+  }
+  if ((arguments.blocked || arguments.dead) && arguments.destination.empty()) {
+    return io.Fail(InvalidArgument(std::string(arguments.dead ? "--dead" : "--blocked") +
+                                   " lists the messages of one destination: name it"));
   }
   v1::ListOutboxRequest request;
   request.set_resource(arguments.resource);
   request.set_destination(arguments.destination);
   request.set_blocked(arguments.blocked);
+  request.set_dead(arguments.dead);
   request.set_limit(arguments.limit);
   const auto reply = connection.ListOutbox(request);
   if (!reply.ok()) return FailOutbox(reply.status(), io);
+  if (arguments.dead && !std::ranges::all_of(reply->messages(), &v1::OutboxMessage::dead)) {
+    return io.Fail(
+        FailedPrecondition("the coordinator or the agent is too old for --dead: upgrade it"));
+  }
   io.out << (io.json ? OutboxJson(*reply) : OutboxText(*reply));
   const bool blocked = std::ranges::any_of(reply->destinations(), [](const auto& one) {
-    return one.blocked_keys() > 0 || (!one.problem().empty() && one.messages() > 0);
+    return one.blocked_keys() > 0 || one.dead_letters() > 0 ||
+           (!one.problem().empty() && one.messages() > 0);
   });
   return blocked ? kExitNeedsOperator : kExitOk;
 }
@@ -71,8 +83,24 @@ Result<v1::OutboxReply> Manage(OutboxRequest::Action action, const OutboxArgumen
   request.set_id(arguments.id);
   request.set_gtrid(arguments.gtrid);
   request.set_payload(arguments.payload);
+  request.set_match(arguments.key + arguments.error);
   request.set_reason(arguments.reason);
   return connection.ManageOutbox(request);
+}
+
+Result<OutboxRequest::Action> DiscardAction(const OutboxArguments& arguments) {
+  const std::pair<bool, OutboxRequest::Action> choices[] = {
+      {!arguments.id.empty(), OutboxRequest::DISCARD},
+      {arguments.blocked, OutboxRequest::DISCARD_FAILING},
+      {!arguments.key.empty(), OutboxRequest::DISCARD_KEY},
+      {arguments.dead, OutboxRequest::DISCARD_DEAD}};
+  const auto is_given = [](const auto& choice) { return choice.first; };
+  if (std::ranges::count_if(choices, is_given) != 1) {
+    return InvalidArgument("give exactly one of a message's id, --blocked, --key and --dead");
+  }
+  if (!arguments.error.empty() && !arguments.blocked)
+    return InvalidArgument("--error needs --blocked");
+  return std::ranges::find_if(choices, is_given)->second;
 }
 
 // An agent that notices a new outbox reconnects, which can lose the reply or cut off the next
@@ -124,6 +152,7 @@ void DescribeOutbox(OptionSet& program, OutboxArguments& arguments) {
   list.AddArgument("destination", &arguments.destination, "Destination name").Optional();
   list.Add("blocked", &arguments.blocked,
            "Only messages that have failed, or wait for their transaction");
+  list.Add("dead", &arguments.dead, "Instead, the messages that have reached the attempt limit");
   list.Add("limit", &arguments.limit, "Number of messages").Between(1, 500);
   for (const OutboxVerb& verb : kOutboxVerbs) {
     OptionSet& command = outbox.AddCommand(std::string(verb.name), std::string(verb.summary));
@@ -133,11 +162,21 @@ void DescribeOutbox(OptionSet& program, OutboxArguments& arguments) {
     } else {
       command.AddArgument("destination", &arguments.destination, "Destination name");
     }
-    if (verb.action == OutboxRequest::SHOW || verb.action == OutboxRequest::DISCARD) {
-      command.AddArgument("id", &arguments.id, "Message id, as `outbox list` shows it");
+    const std::string id_help = "Message id, as `outbox list` shows it";
+    if (verb.action == OutboxRequest::SHOW) {
+      command.AddArgument("id", &arguments.id, id_help);
+      command.Add("payload", &arguments.payload,
+                  "Also show its payload, its headers and the receiver's last response");
+    } else if (verb.action == OutboxRequest::REPLAY) {
+      command.AddArgument("id", &arguments.id, id_help + "; by default all").Optional();
+    } else if (verb.action == OutboxRequest::DISCARD) {
+      command.AddArgument("id", &arguments.id, id_help).Optional();
+      command.Add("blocked", &arguments.blocked, "The failing first message of each blocked key");
+      command.Add("error", &arguments.error,
+                  "With --blocked: only if its error contains this text");
+      command.Add("key", &arguments.key, "All messages with this key");
+      command.Add("dead", &arguments.dead, "All dead letters");
     }
-    if (verb.action == OutboxRequest::SHOW)
-      command.Add("payload", &arguments.payload, "Also show its payload and headers");
     AddReason(command, &arguments.reason);
   }
 }
@@ -145,19 +184,24 @@ void DescribeOutbox(OptionSet& program, OutboxArguments& arguments) {
 int PrintSchema(const OutboxArguments& arguments, const Io& io) {
   const bool both = !arguments.parts.outbox && !arguments.parts.inbox;
   std::string sql;
+  std::vector<std::string> statements;  // For drivers, which do not know DELIMITER.
   for (const outbox::Part part : {outbox::Part::kInbox, outbox::Part::kOutbox}) {
     if (!both && !(part == outbox::Part::kInbox ? arguments.parts.inbox : arguments.parts.outbox))
       continue;
     sql += outbox::SchemaScript(arguments.kind, part);
+    for (std::string& statement : outbox::SchemaStatements(arguments.kind, part))
+      statements.push_back(std::move(statement));
     if (arguments.agent_user.empty()) continue;
-    for (const std::string& grant : outbox::AgentGrants(arguments.kind, part, arguments.agent_user))
+    for (std::string& grant : outbox::AgentGrants(arguments.kind, part, arguments.agent_user)) {
       sql += grant + ";\n";
+      statements.push_back(std::move(grant));
+    }
   }
   if (arguments.agent_user.empty()) {
     io.err << "assentctl: note: if the agents use another database user than this script, add "
               "--agent-user USER for their grants\n";
   }
-  io.out << (io.json ? Dump({{"sql", sql}}) : sql);
+  io.out << (io.json ? Dump({{"sql", sql}, {"statements", statements}}) : sql);
   return kExitOk;
 }
 
@@ -167,18 +211,25 @@ int RunOutbox(std::string_view command, const OutboxArguments& arguments, Connec
   const auto* verb =
       std::ranges::find(kOutboxVerbs, command.substr(command.find(' ') + 1), &OutboxVerb::name);
   if (verb == std::end(kOutboxVerbs)) return ListOutbox(arguments, connection, io);
-  const auto reply = Manage(verb->action, arguments, connection);
+  const auto action =
+      verb->action == OutboxRequest::DISCARD ? DiscardAction(arguments) : verb->action;
+  if (!action.ok()) return io.Fail(action.status());
+  const auto reply = Manage(*action, arguments, connection);
   if (!reply.ok()) return FailOutbox(reply.status(), io);
   if (verb->action == OutboxRequest::SHOW) {
     io.out << (io.json ? OutboxJson(*reply) : OutboxText(*reply));
     return kExitOk;
   }
+  const bool bulk = *action != verb->action || *action == OutboxRequest::REPLAY;
   const std::string subject =
-      verb->action == OutboxRequest::RETRY     ? Plural(reply->changed(), "key")
+      bulk                                     ? Plural(reply->changed(), "message")
+      : verb->action == OutboxRequest::RETRY   ? Plural(reply->changed(), "key")
       : verb->action == OutboxRequest::RELEASE ? "the messages of " + arguments.gtrid
       : verb->action == OutboxRequest::DISCARD ? "message " + arguments.id
                                                : "destination " + arguments.destination;
-  return io.Done(std::string(verb->done) + " " + Visible(subject));
+  const std::string done = std::string(verb->done) + " " + Visible(subject);
+  if (!reply->unfinished()) return io.Done(done);
+  return io.Fail(FailedPrecondition(done + ", and more may remain: run the command again"));
 }
 
 int InstallSchema(OutboxArguments arguments, bool print, Connection& connection, const Io& io) {
@@ -222,7 +273,10 @@ Status Install(const std::string& resource, SchemaParts parts, const std::string
                     connection);
     if (!status.ok()) return status;
   }
-  return parts.outbox ? AwaitOutbox(resource, connection) : Ok();
+  Status status = parts.outbox ? AwaitOutbox(resource, connection) : Ok();
+  if (!status.ok() || !parts.upgrade) return status;
+  status = InstallPart(OutboxRequest::UPGRADE_OUTBOX, arguments, connection);
+  return status.ok() ? AwaitOutbox(resource, connection) : status;
 }
 
 }  // namespace assent::ctl

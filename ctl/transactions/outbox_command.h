@@ -14,6 +14,7 @@ namespace assent::ctl {
 struct SchemaParts {
   bool outbox = false;
   bool inbox = false;
+  bool upgrade = false;  // Of an outbox that 0.4.0 has installed.
 };
 
 struct OutboxArguments {
@@ -25,6 +26,9 @@ struct OutboxArguments {
   std::string id;
   std::string gtrid;
   bool blocked = false;
+  bool dead = false;
+  std::string key;
+  std::string error;
   bool payload = false;
   uint32_t limit = 50;
   std::string reason;

@@ -2,9 +2,9 @@
 
 #include <algorithm>
 #include <chrono>
+#include <iterator>
 #include <utility>
 
-#include "base/check.h"
 #include "base/mutant.h"
 
 namespace assent::outbox {
@@ -13,165 +13,208 @@ namespace {
 using std::chrono::seconds;
 using ReceiptKind = Receipt::Kind;
 
-constexpr Duration kFirstOutagePause = Milliseconds(100);
+constexpr MonotonicTime kNever = MonotonicTime::max();
+constexpr Duration kFirstDatabasePause = Milliseconds(100);
 constexpr Duration kFirstLanePause = seconds(1);
-constexpr Duration kLongestPause = seconds(60);
+constexpr Duration kLongestLanePause = seconds(60);
 constexpr Duration kLongestRetryAfter = std::chrono::hours(1);
 // For failures of the database, slow reads and held lanes, which cost the destination nothing.
 constexpr Duration kLongestLocalPause = seconds(5);
 // A lane that is held for this long is blocked, so that its rows do not fill every page.
 constexpr Duration kHeldMax = seconds(1);
-// A page is then settled and read again, so that a pause or a discard takes effect.
-constexpr Duration kPageTimeMax = seconds(1);
-// More failures than this in one wave are attributed to the destination.
-constexpr ptrdiff_t kFewFailures = 8;
+// Rows are then read again, so that a pause or a discard takes effect.
+constexpr Duration kRowTimeMax = seconds(1);
+// A destination that has accepted a message within this time is not reported as down.
+constexpr Duration kRecentDelivery = seconds(1);
+// A search that takes longer has scanned past many rows.
+constexpr Duration kSlowScan = Milliseconds(10);
+constexpr Duration kSlowLargeScan = Milliseconds(200);
+// Each costs a read a statement.
+constexpr size_t kDueLanesMax = 16;
+constexpr size_t kDueLanesMin = 2;
 
 Milliseconds ToMilliseconds(Duration pause) { return std::chrono::ceil<Milliseconds>(pause); }
 
+template <typename T>
+void Prepend(std::vector<T>& earlier, std::vector<T>& to) {
+  to.insert(to.begin(), std::move_iterator(earlier.begin()), std::move_iterator(earlier.end()));
+}
+
 }  // namespace
 
-RelayAction Relay::Step(RelayEvent event, MonotonicTime now) {
-  now_ = now;
-  return std::visit([this](auto& one) { return On(one); }, event);
+Relay::Work Relay::Next(MonotonicTime now) {
+  if (oldest_load_ <= now - kRowTimeMax) {
+    oldest_load_ = lanes_.Forget(now - kRowTimeMax);
+    progressed_ = true;
+  }
+  Work work;
+  while (true) {
+    const bool first = StartTime(Attempt::kFirst) <= now;
+    const bool retry = StartTime(Attempt::kRetry) <= now;
+    if (!first && !retry) break;
+    retried_last_ = retry && (!first || !retried_last_);
+    const Attempt attempt = retried_last_ ? Attempt::kRetry : Attempt::kFirst;
+    // The oldest messages may be the cause of the failures.
+    const bool newest = !retried_last_ && BreakerOf(attempt).open();
+    work.send.push_back(lanes_.Start(attempt, newest, now));
+    BreakerOf(attempt).Started(now, backoff_);
+  }
+  if (ExchangeTime() <= now) work.exchange = BeginExchange(now);
+  work.wake_at = std::min({StartTime(Attempt::kFirst), StartTime(Attempt::kRetry), ExchangeTime(),
+                           oldest_load_ == kNever ? kNever : oldest_load_ + kRowTimeMax});
+  return work;
 }
 
-RelayAction Relay::On(const Woken&) { return HasUnsettled() ? RelayAction(unsettled_) : Read(); }
-
-RelayAction Relay::Read() {
-  read_at_ = now_;
-  pause_ = {};
-  progressed_ = false;
-  return ReadRows{settings_.page_rows, !skip_retries_};
+// Retries may hang again, so they leave half of the connections to the others.
+MonotonicTime Relay::StartTime(Attempt attempt) {
+  const size_t share = (settings_.in_flight_max + 1) / 2;
+  if (lanes_.ready(attempt) == 0 || lanes_.in_flight() >= settings_.in_flight_max ||
+      (attempt == Attempt::kRetry && lanes_.in_flight(attempt) >= share)) {
+    return kNever;
+  }
+  return std::max(paused_until_, BreakerOf(attempt).next_at());
 }
 
-RelayAction Relay::On(RowsRead& event) {
-  // Empty reads are slow while an old transaction keeps PostgreSQL from removing deleted rows.
-  const Duration pause_min = std::min(4 * (now_ - read_at_), kLongestLocalPause);
-  read_at_ = now_;
+// A read has to scan past the rows of busy lanes. It therefore waits until most lanes of the last
+// one have ended, or until a connection has nothing to send.
+MonotonicTime Relay::ReadTime() const {
+  const bool starved = lanes_.ready(Attempt::kFirst) == 0;
+  const bool continues = progressed_ && (more_ ? lanes_.mostly_done() : lanes_.empty());
+  if (continues || (starved && woken_)) return paused_until_;
+  return starved ? std::max(poll_at_, paused_until_) : kNever;
+}
+
+MonotonicTime Relay::ExchangeTime() const {
+  if (exchange_) return kNever;
+  return std::max(database_at_, std::min(ReadTime(), unsettled_.empty() ? kNever : settle_at_));
+}
+
+Exchange Relay::BeginExchange(MonotonicTime now) {
+  exchange_ = {.settlement = std::exchange(unsettled_, {}), .read = {}};
+  settle_at_ = now + settings_.poll;
+  if (ReadTime() > now) return *exchange_;
+  woken_ = progressed_ = false;
+  const size_t waiting = std::min(lanes_.ready(Attempt::kRetry), kDueLanesMax - kDueLanesMin);
+  ReadRequest& read = exchange_->read.emplace(
+      ReadRequest{.rows_max = settings_.page_rows, .due_lanes_max = kDueLanesMax - waiting});
+  for (const Message* head : lanes_.Heads()) read.busy.push_back(head->lane());
+  return *exchange_;
+}
+
+bool Relay::OnExchanged(std::optional<Page> page, MonotonicTime now) {
+  const Exchange exchange = std::exchange(exchange_, std::nullopt).value();
   database_failures_ = 0;
-  const auto retried =
-      std::ranges::count_if(event.rows, [](const Message& row) { return row.failures > 0; });
-  skip_retries_ = 2 * retried > std::ssize(event.rows);
-  page_ = Page(std::move(event.rows));
-  BlockHeldLanes();
+  if (!page) return false;
+  const bool large = 2 * page->rows.size() >= settings_.page_rows;
+  if (page->scan > (large ? kSlowLargeScan : kSlowScan)) SetAsideLanes(exchange.read->busy);
+  if (page->rows.empty() && !page->has_blocks && lanes_.empty() && unsettled_.empty())
+    outage_.clear();
+  if (!page->rows.empty()) oldest_load_ = std::min(oldest_load_, now);
+  more_ = page->more;
+  const Lanes::Sealed sealed = lanes_.Load(std::move(page->rows), now);
+  BlockHeldLanes(sealed.heads, now);
   // A read that meets a seal has its leader asked, and a new seal usually ends within milliseconds.
   const bool newly_held = std::ranges::any_of(
-      held_since_, [this](const auto& held) { return now_ - held.second < settings_.poll; });
-  idle_pause_ = std::max(newly_held ? settings_.poll / 4 : settings_.poll, pause_min);
-  return SendOrSettle();
+      held_since_, [&](const auto& held) { return now - held.second < settings_.poll; });
+  const Duration interval = page->more_parked && !sealed.any ? Duration()
+                            : newly_held                     ? settings_.poll / 4
+                                                             : settings_.poll;
+  // Empty reads are slow while an old transaction keeps PostgreSQL from removing deleted rows.
+  poll_at_ = now + std::max(interval, std::min(4 * page->scan, kLongestLocalPause));
+  return sealed.any;
 }
 
-void Relay::BlockHeldLanes() {
+// The slow read may have been caused by the rows of these lanes.
+void Relay::SetAsideLanes(const std::vector<std::string>& names) {
+  for (const Message* head : lanes_.Heads()) {
+    if (head->failures == 0 && std::ranges::binary_search(names, head->lane()))
+      unsettled_.blocks.push_back({.row = head->row, .lane = head->lane()});
+  }
+}
+
+// A seal is no attempt, so it counts as one failure at most.
+void Relay::BlockHeldLanes(const std::vector<Message>& heads, MonotonicTime now) {
   std::map<std::string, MonotonicTime> held;
-  for (const Message* message : page_.held()) {
-    const auto known = held_since_.find(message->row.id);
-    const MonotonicTime since = known == held_since_.end() ? now_ : known->second;
-    if ((message->failures == 0 && now_ - since < kHeldMax) ||
-        MutantOn(Mutant::kRelayNeverBlocks)) {
-      held.emplace(message->row.id, since);
+  for (const Message& head : heads) {
+    const auto known = held_since_.find(head.row.id);
+    const MonotonicTime since = known == held_since_.end() ? now : known->second;
+    if ((head.failures == 0 && now - since < kHeldMax) || MutantOn(Mutant::kRelayNeverBlocks)) {
+      held.emplace(head.row.id, since);
       continue;
     }
-    const int failures = message->failures + 1;
+    const Duration pause = head.failures == 0 ? kFirstLanePause : kLongestLocalPause;
     unsettled_.blocks.push_back(
-        {.row = message->row,
-         .lane = message->lane(),
-         .failures = failures,
-         .pause = ToMilliseconds(Backoff(failures, kFirstLanePause, kLongestLocalPause)),
-         .reason = "transaction " + message->sealed_by + " has not committed in every database"});
+        {.row = head.row,
+         .lane = head.lane(),
+         .failures = std::max(head.failures, 1),
+         .pause = ToMilliseconds(backoff_.Pause(1, pause, pause)),
+         .reason = "transaction " + head.sealed_by + " has not committed in every database"});
   }
   held_since_ = std::move(held);
 }
 
-RelayAction Relay::SendOrSettle() {
-  wave_.clear();
-  if (pause_ == Duration() && now_ - read_at_ < kPageTimeMax) wave_ = ChooseWave();
-  if (wave_.empty()) return HasUnsettled() ? RelayAction(unsettled_) : Rest();
-  return SendWave{wave_};
+void Relay::OnExchangeFailed(MonotonicTime now) {
+  Settlement failed = std::exchange(exchange_, std::nullopt).value().settlement;
+  Prepend(failed.delivered, unsettled_.delivered);
+  Prepend(failed.blocks, unsettled_.blocks);
+  Prepend(failed.dead, unsettled_.dead);
+  oldest_load_ = lanes_.Forget(now);  // Another relay may have taken over.
+  database_at_ =
+      now + backoff_.Pause(++database_failures_, kFirstDatabasePause, kLongestLocalPause);
+  woken_ = true;
 }
 
-std::vector<const Message*> Relay::ChooseWave() {
-  std::vector<const Message*> fresh;
-  std::vector<const Message*> retried;
-  for (const Message* head : page_.Heads()) (head->failures > 0 ? retried : fresh).push_back(head);
-  last_wave_retried_ = !retried.empty() && (fresh.empty() || !last_wave_retried_);
-  std::vector<const Message*>& wave = last_wave_retried_ ? retried : fresh;
-  // The probe is drawn, because the oldest messages may be the cause.
-  if (outages_ > 0 && !wave.empty()) return {wave[Draw() % wave.size()]};
-  wave.resize(std::min(wave.size(), wave_max_));
-  return wave;
-}
-
-// The failures of a large wave are attributed to the destination, and all others to their lanes.
-// The small waves after an outage thus isolate the messages that cause failures.
-RelayAction Relay::On(const WaveSent& event) {
-  const std::vector<Receipt>& receipts = event.receipts;
-  ASSENT_CHECK(receipts.size() == wave_.size());
-  const auto unavailable = std::ranges::count(receipts, ReceiptKind::kUnavailable, &Receipt::kind);
-  const auto rejected = std::ranges::count(receipts, ReceiptKind::kRejected, &Receipt::kind);
-  const Duration requested = std::ranges::max(receipts, {}, &Receipt::retry_after).retry_after;
-  const bool throttled = unavailable > 0 && requested > Duration();
-  const bool silent = unavailable == std::ssize(receipts);
-  const bool down = throttled || (!last_wave_retried_ && (silent || unavailable > kFewFailures));
-  const bool blames_lanes = !throttled && (last_wave_retried_ || unavailable <= kFewFailures);
-  for (size_t i = 0; i < wave_.size(); ++i) Take(*wave_[i], receipts[i], blames_lanes);
-  if (down || (silent && outages_ > 0)) {
-    outages_ += down ? 1 : 0;
-    wave_max_ = 1;
-    pause_ = std::max(Backoff(outages_, kFirstOutagePause, kLongestPause),
-                      std::min(requested, kLongestRetryAfter));
-    outage_ = std::ranges::find(receipts, ReceiptKind::kUnavailable, &Receipt::kind)->detail;
-  } else if (!silent) {
-    outages_ = 0;
-    outage_.clear();
-    wave_max_ = 2 * std::min(wave_max_, settings_.page_rows);
-  }
-  // Otherwise a destination that rejects everything would receive the backlog at full speed.
-  if (rejected > kFewFailures && rejected == std::ssize(receipts)) pause_ = kFirstLanePause;
-  return SendOrSettle();
-}
-
-void Relay::Take(const Message& message, const Receipt& receipt, bool blocks) {
-  const bool rejected = receipt.kind == ReceiptKind::kRejected;
-  if (receipt.kind == ReceiptKind::kDelivered ||
-      MutantOn(rejected ? Mutant::kRelayDiscardsRejected : Mutant::kRelayDeletesUnacknowledged)) {
-    unsettled_.delivered.push_back(message.row);
-    return page_.Advance(message);
-  }
-  page_.Close(message);
-  if ((!blocks && !rejected) || MutantOn(Mutant::kRelayNeverBlocks)) return;
-  const int failures = message.failures + 1;
-  unsettled_.blocks.push_back(
-      {.row = message.row,
-       .lane = message.lane(),
-       .failures = failures,
-       .pause = ToMilliseconds(Backoff(failures, kFirstLanePause, kLongestPause)),
-       .reason = receipt.detail});
-}
-
-RelayAction Relay::On(const Settled&) {
-  unsettled_ = {};
+void Relay::OnReceipt(const Message& message, const Receipt& receipt, MonotonicTime now) {
   progressed_ = true;
-  return Rest();
+  const bool rejected = receipt.kind == ReceiptKind::kRejected;
+  if (receipt.kind != ReceiptKind::kDelivered &&
+      !MutantOn(rejected ? Mutant::kRelayDiscardsRejected : Mutant::kRelayDeletesUnacknowledged)) {
+    Fail(message, receipt, now);
+    return lanes_.Close(message);
+  }
+  for (Breaker& breaker : breakers_) breaker.Reset();
+  delivered_at_ = now;
+  outage_.clear();
+  unsettled_.delivered.push_back({message.row, message.lane()});
+  lanes_.Advance(message);
 }
 
-RelayAction Relay::Rest() {
-  if (pause_ > Duration()) return Sleep{pause_};
-  return progressed_ ? Read() : Sleep{idle_pause_, /*idle=*/true};
+void Relay::Fail(const Message& message, const Receipt& receipt, MonotonicTime now) {
+  const bool rejected = receipt.kind == ReceiptKind::kRejected;
+  const Duration requested = receipt.permanent
+                                 ? kLongestRetryAfter
+                                 : std::min<Duration>(receipt.retry_after, kLongestRetryAfter);
+  const bool throttled = !rejected && requested > Duration();
+  if (throttled) paused_until_ = std::max(paused_until_, now + requested);
+  BreakerOf(Attempt::kRetry).Failed(receipt.kind, now);
+  if (message.failures == 0) BreakerOf(Attempt::kFirst).Failed(receipt.kind, now);
+  if (rejected) {
+    outage_.clear();
+  } else if (throttled || !delivered_at_ || now - *delivered_at_ >= kRecentDelivery) {
+    outage_ = receipt.detail;
+  }
+  if (MutantOn(Mutant::kRelayNeverBlocks)) return;
+  const int failures = std::min(message.failures, INT32_MAX - 1) + 1;
+  const Duration pause = backoff_.Pause(failures, kFirstLanePause, kLongestLanePause);
+  const bool own_fault = rejected || (!throttled && delivered_at_ > lanes_.StartOf(message));
+  const bool dead =
+      own_fault && settings_.attempts_max > 0 &&
+      (receipt.permanent || failures >= settings_.attempts_max) &&
+      (message.operation == Operation::kMessage || MutantOn(Mutant::kRelayGivesUpOnCancel));
+  (dead ? unsettled_.dead : unsettled_.blocks)
+      .push_back({.row = message.row,
+                  .lane = message.lane(),
+                  .failures = failures,
+                  .pause = ToMilliseconds(std::max(pause, requested)),
+                  .reason = receipt.detail,
+                  .response = receipt.response});
 }
 
-RelayAction Relay::On(const DatabaseFailed&) {
-  page_ = {};
-  return Sleep{Backoff(++database_failures_, kFirstOutagePause, kLongestLocalPause)};
-}
-
-Duration Relay::Backoff(int failures, Duration first, Duration longest) {
-  const Duration step = std::min(first * (int64_t{1} << std::min(failures - 1, 20)), longest);
-  return step / 2 + step / 2048 * static_cast<int64_t>(Draw() % 1024);
-}
-
-uint64_t Relay::Draw() {
-  random_ = random_ * 6364136223846793005U + 1442695040888963407U;
-  return random_ >> 33;
+void Relay::RetryNow() {
+  for (Breaker& breaker : breakers_) breaker.Reset();
+  paused_until_ = database_at_ = {};
+  oldest_load_ = lanes_.Forget(kNever);  // The operator may have paused or discarded them.
+  woken_ = true;
 }
 
 }  // namespace assent::outbox

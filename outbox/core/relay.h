@@ -5,103 +5,94 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
-#include <variant>
 #include <vector>
 
 #include "base/clock.h"
+#include "outbox/core/backoff.h"
+#include "outbox/core/breaker.h"
+#include "outbox/core/lanes.h"
 #include "outbox/core/message.h"
-#include "outbox/core/page.h"
 
 namespace assent::outbox {
 
-// ---- Events. Each answers the last action ----
+// One visit to the database, which settles before it reads. They do not overlap.
+struct Exchange {
+  Settlement settlement;
+  std::optional<ReadRequest> read;
+};
 
-struct Woken {};  // Also the first event.
-struct RowsRead {
-  std::vector<Message> rows;
-};
-struct WaveSent {
-  std::vector<Receipt> receipts;  // One for each message, in order.
-};
-struct Settled {};
-struct DatabaseFailed {};  // A read, or a settlement that may have taken effect.
-using RelayEvent = std::variant<Woken, RowsRead, WaveSent, Settled, DatabaseFailed>;
-
-// ---- Actions ----
-
-struct ReadRows {
-  size_t limit = 0;
-  bool retries = true;  // Includes lanes whose block has expired.
-};
-struct SendWave {
-  std::vector<const Message*> messages;  // Of different lanes; valid until the next step.
-};
-// Idempotent.
-struct Settle {
-  std::vector<RowId> delivered{};
-  std::vector<Block> blocks{};
-};
-struct Sleep {
-  Duration pause{};
-  bool idle = false;  // It may end early, when seals were deleted.
-};
-using RelayAction = std::variant<ReadRows, SendWave, Settle, Sleep>;
-
-// Not thread-safe.
+// Not thread-safe. After any input, call Next.
 class Relay {
  public:
   struct Settings {
     Duration poll = Milliseconds(50);
     size_t page_rows = 500;
-    uint64_t seed = 0;  // Of the jitter.
+    size_t in_flight_max = 16;
+    int attempts_max = 0;  // Then a message becomes a dead letter. 0: never.
+    uint64_t seed = 0;     // Of the jitter.
+  };
+  struct Work {
+    std::vector<const Message*> send;  // Each is valid until its receipt.
+    std::optional<Exchange> exchange;
+    MonotonicTime wake_at;  // Unless an input arrives earlier.
   };
 
-  explicit Relay(const Settings& settings) : settings_(settings), random_(settings.seed) {}
+  explicit Relay(const Settings& settings) : settings_(settings), backoff_(settings.seed) {}
 
-  RelayAction Step(RelayEvent event, MonotonicTime now);
+  Work Next(MonotonicTime now);
 
-  // Whether the last read has found sealed rows.
-  bool awaits_seals() const { return page_.has_seals(); }
-  // The last failure of a destination that is down; otherwise empty.
+  void OnReceipt(const Message& message, const Receipt& receipt, MonotonicTime now);
+  // `page` is set if the exchange has read. Returns whether the page has sealed rows.
+  bool OnExchanged(std::optional<Page> page, MonotonicTime now);
+  // The settlement may have taken effect.
+  void OnExchangeFailed(MonotonicTime now);
+  // Rows may have become deliverable.
+  void Wake() { woken_ = true; }
+  // Also ends the backoff of a destination that was down.
+  void RetryNow();
+
+  // For a shutdown: the results that no exchange has taken.
+  const Settlement& unsettled() const { return unsettled_; }
+  // The last failure of a destination that seems to be down; otherwise empty.
   const std::string& outage() const { return outage_; }
 
  private:
-  RelayAction On(const Woken& event);
-  RelayAction On(RowsRead& event);
-  RelayAction On(const WaveSent& event);
-  RelayAction On(const Settled& event);
-  RelayAction On(const DatabaseFailed& event);
+  using Attempt = Lanes::Attempt;
 
-  void BlockHeldLanes();
-  std::vector<const Message*> ChooseWave();
-  void Take(const Message& message, const Receipt& receipt, bool blocks);
-  RelayAction SendOrSettle();
-  RelayAction Read();
-  RelayAction Rest();
-  bool HasUnsettled() const { return !unsettled_.delivered.empty() || !unsettled_.blocks.empty(); }
-  // Between half and all of `first` doubled for each failure after the first, at most `longest`.
-  Duration Backoff(int failures, Duration first, Duration longest);
-  uint64_t Draw();
+  Breaker& BreakerOf(Attempt attempt) { return breakers_[static_cast<size_t>(attempt)]; }
+  // When such an attempt can start; never, if it needs a message or a free connection.
+  MonotonicTime StartTime(Attempt attempt);
+  MonotonicTime ReadTime() const;
+  MonotonicTime ExchangeTime() const;
+  Exchange BeginExchange(MonotonicTime now);
+  void Fail(const Message& message, const Receipt& receipt, MonotonicTime now);
+  void BlockHeldLanes(const std::vector<Message>& heads, MonotonicTime now);
+  void SetAsideLanes(const std::vector<std::string>& names);
 
   const Settings settings_;
-  uint64_t random_;
-  MonotonicTime now_{};
-  MonotonicTime read_at_{};  // When the read began, and then when it ended.
-  Duration idle_pause_{};
-  Page page_;
-  std::vector<const Message*> wave_;
-  Settle unsettled_;  // Kept until the database has it, to limit duplicates.
-  std::map<std::string, MonotonicTime> held_since_;  // By UUID; only rows of the last page.
-  Duration pause_{};  // Before the next read; zero if the destination works.
-  bool progressed_ = false;
-  // Lanes that have failed before take turns with the others, in waves and in reads.
-  bool last_wave_retried_ = false;
-  bool skip_retries_ = false;
-  size_t wave_max_ = SIZE_MAX;  // After an outage it starts at 1, and doubles with each success.
-  int outages_ = 0;
-  int database_failures_ = 0;
+  Backoff backoff_;
+  Lanes lanes_;
+  MonotonicTime oldest_load_ = MonotonicTime::max();
+
+  // Retries have their own breaker, so that bad messages never delay first attempts.
+  Breaker breakers_[2];
+  bool retried_last_ = false;
+  MonotonicTime paused_until_{};  // At the destination's request.
+  std::optional<MonotonicTime> delivered_at_;
   std::string outage_;
+
+  Settlement unsettled_;
+  std::optional<Exchange> exchange_;  // In progress.
+  MonotonicTime settle_at_{};
+  MonotonicTime poll_at_{};
+  MonotonicTime database_at_{};  // After a failure.
+  int database_failures_ = 0;
+  bool woken_ = false;
+  bool progressed_ = false;  // An attempt has ended, or rows were forgotten, since the last read.
+  bool more_ = false;
+  std::map<std::string, MonotonicTime> held_since_;  // By UUID; only rows of the last page.
 };
 
 }  // namespace assent::outbox

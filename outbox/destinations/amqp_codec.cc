@@ -63,7 +63,10 @@ Result<std::string> AmqpCodec::EncodeProperties(const Message& message) {
   const auto add = [&](std::string_view name, std::string_view value) {
     headers.push_back({AmqpBytes(name), {AMQP_FIELD_KIND_UTF8, {.bytes = AmqpBytes(value)}}});
   };
+  std::optional<std::string_view> content_type;
   for (const auto& [name, value] : message.headers) {
+    if (LowerHeaderName(name) == "content-type" && value.size() <= kAmqpShortStringBytesMax)
+      content_type = value;
     // The library would truncate the length.
     if (name.size() > kAmqpShortStringBytesMax) return RefuseHeader(name, "has too long a name");
     add(name, value);
@@ -75,6 +78,10 @@ Result<std::string> AmqpCodec::EncodeProperties(const Message& message) {
   properties.headers = {static_cast<int>(headers.size()), headers.data()};
   properties.delivery_mode = AMQP_DELIVERY_PERSISTENT;
   properties.message_id = AmqpBytes(message.row.id);
+  if (content_type) {
+    properties._flags |= AMQP_BASIC_CONTENT_TYPE_FLAG;
+    properties.content_type = AmqpBytes(*content_type);
+  }
   std::string payload =
       BigEndian(AMQP_BASIC_CLASS, 2) + BigEndian(0, 2) + BigEndian(message.payload.size(), 8);
   const int bytes = amqp_encode_properties(AMQP_BASIC_CLASS, &properties,

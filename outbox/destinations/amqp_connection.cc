@@ -91,8 +91,13 @@ Status AmqpConnection::Publish(std::span<const Publication> batch) {
     for (; !batch.empty() && socket_.queued_bytes() < kQueuedBytesMax; batch = batch.subspan(1)) {
       const auto [message, receipt] = batch.front();
       const bool by_key = settings_.routing_key.empty() && message->key;
-      const auto frames = codec_.EncodePublish(*message, settings_.exchange,
-                                               by_key ? *message->key : settings_.routing_key);
+      const Status allowed = CheckFields(*message, settings_);
+      const auto frames =
+          allowed.ok()
+              ? codec_.EncodePublish(
+                    *message, settings_.exchange,
+                    message->route.value_or(by_key ? *message->key : settings_.routing_key))
+              : allowed;
       if (frames.ok()) {
         socket_.Queue(*frames);
         confirms.Await(++last_tag_, *message, *receipt);

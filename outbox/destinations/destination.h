@@ -22,12 +22,18 @@ struct DestinationSettings {
   std::string topic;                 // kafka.
   std::string exchange;              // rabbitmq; empty for the default exchange.
   std::string routing_key;           // rabbitmq; empty for the message's key.
-  std::string user;                  // kafka (SASL), rabbitmq.
-  std::string sasl_mechanism;        // kafka: "PLAIN", "SCRAM-SHA-256" or "SCRAM-SHA-512".
+  // kafka, rabbitmq: the further topics or routing keys that a message may choose. A final `*`
+  // stands for any text.
+  std::vector<std::string> routes;
+  std::string user;            // kafka (SASL), rabbitmq.
+  std::string sasl_mechanism;  // kafka: "PLAIN", "SCRAM-SHA-256" or "SCRAM-SHA-512".
   // webhook: the signing secret, "whsec_" and base 64. Otherwise the user's password.
   std::string secret;
-  bool tls = false;         // kafka. The other kinds follow their URL.
-  std::string tls_ca_file;  // Empty: the system's authorities.
+  std::string previous_secret;  // webhook: also signs, during a rotation.
+  std::string authorization;    // webhook: the value of that header.
+  std::string proxy;            // webhook: an http or https URL.
+  bool tls = false;             // kafka. The other kinds follow their URL.
+  std::string tls_ca_file;      // Empty: the system's authorities.
   std::string tls_cert_file;
   std::string tls_key_file;
   uint32_t concurrency = 16;  // webhook: requests in flight.
@@ -36,14 +42,26 @@ struct DestinationSettings {
   bool operator==(const DestinationSettings&) const = default;
 };
 
-// Not thread-safe, except for Interrupt. It connects when needed, and reconnects after a failure.
+struct Outcome {
+  const Message* message = nullptr;
+  Receipt receipt;
+};
+
+// Not thread-safe, except for Wake and Interrupt. It connects when needed, and reconnects after a
+// failure.
 class Destination {
  public:
   virtual ~Destination() = default;
-  // Sends the messages, which are of different lanes, and returns a receipt for each, in order.
-  // An outage ends the call within a few timeouts, regardless of the number of messages.
-  virtual std::vector<Receipt> Send(const std::vector<const Message*>& messages) = 0;
-  // Lets the current Send, and every later one, return promptly with kUnavailable.
+  virtual size_t in_flight_max() const = 0;
+  // The messages in flight are of different lanes. Each must stay valid until its outcome, which
+  // follows within a few timeouts, or until Interrupt.
+  virtual void Start(const Message& message) = 0;
+  // Returns the attempts that have ended. It waits for one, for Wake or until `until`, and may
+  // return earlier. A broker that works in batches can take longer.
+  virtual std::vector<Outcome> Wait(MonotonicTime until) = 0;
+  // Ends the current Wait, or else the next.
+  virtual void Wake() = 0;
+  // Lets the current Wait return promptly. Only the destructor may follow it.
   virtual void Interrupt() = 0;
 };
 
@@ -60,6 +78,12 @@ class TryClient {
   // Ends the current Post, if any.
   virtual void Cancel() = 0;
 };
+
+// All routes that a message may choose, in the form of DestinationSettings::routes.
+std::vector<std::string> AllowedRoutes(const DestinationSettings& settings);
+// INVALID_ARGUMENT: the settings do not allow the message's route or its tombstone. They may have
+// changed since it was published.
+Status CheckFields(const Message& message, const DestinationSettings& settings);
 
 // One sentence for each problem, with the value and the remedy. Uses no network.
 std::vector<std::string> Validate(const DestinationSettings& settings);

@@ -1,8 +1,10 @@
 #include "outbox/destinations/kafka.h"
 
-#include <atomic>
+#include <algorithm>
+#include <chrono>
 #include <utility>
 
+#include "base/inbox.h"
 #include "outbox/destinations/header_names.h"
 #include "outbox/destinations/kafka_log.h"
 #include "outbox/destinations/kafka_producer.h"
@@ -17,86 +19,99 @@ bool ConcernsRecord(rd_kafka_resp_err_t error) {
          error == RD_KAFKA_RESP_ERR_INVALID_RECORD || error == RD_KAFKA_RESP_ERR_INVALID_MSG;
 }
 
+bool ConcernsTopic(rd_kafka_resp_err_t error) {
+  return error == RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART ||
+         error == RD_KAFKA_RESP_ERR__UNKNOWN_TOPIC ||
+         error == RD_KAFKA_RESP_ERR_TOPIC_AUTHORIZATION_FAILED ||
+         error == RD_KAFKA_RESP_ERR_TOPIC_EXCEPTION;
+}
+
 class Kafka final : public Destination {
  public:
   explicit Kafka(const DestinationSettings& settings) : settings_(settings), log_(settings.name) {}
 
-  std::vector<Receipt> Send(const std::vector<const Message*>& messages) override {
-    std::vector<Receipt> receipts(messages.size());
-    std::vector<Entry> entries;
-    for (size_t i = 0; i < messages.size(); ++i) {
-      if (const Status status = CheckBrokerHeaders(*messages[i]); status.ok()) {
-        entries.push_back({messages[i], &receipts[i]});
-      } else {
-        receipts[i] = {Receipt::Kind::kRejected, status.message()};
-      }
-    }
-    outage_.clear();
-    Deliver(entries);
-    // This discards whatever is still queued, and cached errors such as an unknown topic.
-    if (!outage_.empty()) producer_.reset();
-    return receipts;
+  size_t in_flight_max() const override { return 500; }
+
+  void Start(const Message& message) override {
+    Status status = CheckBrokerHeaders(message);
+    if (status.ok()) status = CheckFields(message, settings_);
+    if (status.ok()) return started_.push_back(&message);
+    outcomes_.push_back({&message, {Receipt::Kind::kRejected, status.message()}});
   }
 
-  void Interrupt() override { interrupted_ = true; }
+  std::vector<Outcome> Wait(MonotonicTime until) override {
+    ProduceNext();
+    // An overdue report causes no event.
+    const MonotonicTime soon = std::chrono::steady_clock::now() + Milliseconds(100);
+    if (outcomes_.empty()) signal_.WaitUntil(std::min(until, soon));
+    if (producer_) {
+      for (const KafkaProducer::Report& report : producer_->Poll()) Take(report);
+      // This also discards cached errors, such as an unknown topic.
+      if (producer_->idle() && (std::exchange(failed_, false) || !producer_->usable()))
+        producer_.reset();
+    }
+    return std::exchange(outcomes_, {});
+  }
+
+  void Wake() override { signal_.Wake(); }
+  void Interrupt() override { Wake(); }
 
  private:
-  struct Entry {
-    const Message* message;
-    Receipt* receipt;
-  };
+  using Group = std::vector<const Message*>;
 
-  // Bisects refused records, so that only one that fails alone is rejected.
-  void Deliver(std::span<const Entry> entries) {
-    if (entries.empty()) return;
-    if (interrupted_) outage_ = "interrupted";
-    if (outage_.empty()) EnsureProducer();
-    if (!outage_.empty()) {
-      for (const Entry& entry : entries) entry.receipt->detail = outage_;
-      return;
+  // Refused records are bisected, while no other is in flight, so that only one that fails alone is
+  // rejected.
+  void ProduceNext() {
+    const bool idle = !producer_ || producer_->idle();
+    if (suspects_.empty() && halves_.empty()) return Produce(std::exchange(started_, {}), idle);
+    if (!idle) return;
+    const auto middle = suspects_.begin() + std::ssize(suspects_) / 2;
+    for (Group half : {Group(middle, suspects_.end()), Group(suspects_.begin(), middle)}) {
+      if (!half.empty()) halves_.push_back(std::move(half));
     }
-    const std::vector<Entry> suspects = Attempt(entries);
-    Deliver(std::span(suspects).first(suspects.size() / 2));
-    Deliver(std::span(suspects).subspan(suspects.size() / 2));
+    suspects_.clear();
+    Produce(halves_.back(), idle);
+    halves_.pop_back();
   }
 
-  void EnsureProducer() {
-    if (producer_ && producer_->usable()) return;
-    producer_.reset();
-    auto created = KafkaProducer::Create(settings_, log_);
-    if (created.ok()) {
-      producer_ = *std::move(created);
-    } else {
-      outage_ = created.status().message();
-    }
-  }
-
-  // Returns the entries that may have been refused for a neighbor, and settles the others.
-  std::vector<Entry> Attempt(std::span<const Entry> entries) {
-    std::vector<const Message*> messages;
-    for (const Entry& entry : entries) messages.push_back(entry.message);
-    const std::vector<rd_kafka_resp_err_t> reports = producer_->Produce(messages, interrupted_);
-    std::vector<Entry> suspects;
-    for (size_t i = 0; i < entries.size(); ++i) {
-      Receipt& receipt = *entries[i].receipt;
-      if (reports[i] == RD_KAFKA_RESP_ERR_NO_ERROR) {
-        receipt = {Receipt::Kind::kDelivered};
-      } else if (!ConcernsRecord(reports[i])) {
-        receipt.detail = outage_ = interrupted_ ? "interrupted" : producer_->Describe(reports[i]);
-      } else if (entries.size() == 1) {
-        receipt = {Receipt::Kind::kRejected, producer_->Describe(reports[i])};
-      } else {
-        suspects.push_back(entries[i]);
+  void Produce(const Group& messages, bool idle) {
+    if (messages.empty()) return;
+    if (!producer_) {
+      auto created = KafkaProducer::Create(settings_, log_, [this] { Wake(); });
+      if (!created.ok()) {
+        for (const Message* message : messages)
+          outcomes_.push_back({message, {Receipt::Kind::kUnavailable, created.status().message()}});
+        return;
       }
+      producer_ = *std::move(created);
     }
-    return suspects;
+    alone_ = idle && messages.size() == 1;
+    for (const Message* message : messages) producer_->Produce(*message);
+  }
+
+  void Take(const KafkaProducer::Report& report) {
+    const auto& [message, error] = report;
+    if (error == RD_KAFKA_RESP_ERR_NO_ERROR) {
+      return outcomes_.push_back({message, {Receipt::Kind::kDelivered}});
+    }
+    if (ConcernsRecord(error) && !alone_) return suspects_.push_back(message);
+    const bool rejected = ConcernsRecord(error) || (message->route && ConcernsTopic(error));
+    failed_ = failed_ || !rejected;
+    outcomes_.push_back({message,
+                         {rejected ? Receipt::Kind::kRejected : Receipt::Kind::kUnavailable,
+                          producer_->Describe(report)}});
   }
 
   const DestinationSettings settings_;
   KafkaLog log_;
+  Inbox<bool> signal_{0};  // It gets no items.
   std::unique_ptr<KafkaProducer> producer_;
-  std::string outage_;  // Why the current Send makes no further attempt.
-  std::atomic<bool> interrupted_ = false;
+  Group started_;  // The producer lacks them.
+  Group suspects_;
+  std::vector<Group> halves_;  // Of earlier suspects; the next one is last.
+  bool alone_ = false;         // The record in flight has had no neighbor.
+  bool failed_ = false;
+  std::vector<Outcome> outcomes_;
 };
 
 }  // namespace

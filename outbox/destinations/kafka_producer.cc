@@ -1,5 +1,6 @@
 #include "outbox/destinations/kafka_producer.h"
 
+#include <algorithm>
 #include <chrono>
 #include <utility>
 
@@ -26,6 +27,7 @@ KafkaProperties PropertiesOf(const DestinationSettings& settings) {
       {"message.timeout.ms", std::to_string(settings.timeout.count())},
       // Reports an unknown topic before its records time out.
       {"topic.metadata.propagation.max.ms", std::to_string(settings.timeout.count() / 4)},
+      {"topic.metadata.refresh.interval.ms", "10000"},  // Notices that it has been created.
       // A misspelled topic must not be created, least of all with the default replication.
       {"allow.auto.create.topics", "false"},
       // The topic's limit decides. batch.size still keeps batches under 1 MB.
@@ -48,8 +50,9 @@ KafkaProperties PropertiesOf(const DestinationSettings& settings) {
 }  // namespace
 
 Result<std::unique_ptr<KafkaProducer>> KafkaProducer::Create(const DestinationSettings& settings,
-                                                             KafkaLog& log) {
-  std::unique_ptr<KafkaProducer> producer(new KafkaProducer(settings, log));
+                                                             KafkaLog& log,
+                                                             std::function<void()> poll_soon) {
+  std::unique_ptr<KafkaProducer> producer(new KafkaProducer(settings, log, std::move(poll_soon)));
   rd_kafka_conf_t* conf = rd_kafka_conf_new();
   rd_kafka_conf_set_opaque(conf, producer.get());
   rd_kafka_conf_set_dr_msg_cb(conf, OnReport);
@@ -66,35 +69,43 @@ Result<std::unique_ptr<KafkaProducer>> KafkaProducer::Create(const DestinationSe
     rd_kafka_conf_destroy(conf);
     return Unavailable("creating a Kafka producer: " + Visible(error));
   }
+  producer->events_ = rd_kafka_queue_get_main(producer->handle_);
+  rd_kafka_queue_cb_event_enable(
+      producer->events_,
+      [](rd_kafka_t*, void* self) { static_cast<KafkaProducer*>(self)->poll_soon_(); },
+      producer.get());
   return producer;
 }
 
 KafkaProducer::~KafkaProducer() {
-  if (handle_ != nullptr) rd_kafka_destroy(handle_);
+  if (handle_ == nullptr) return;
+  rd_kafka_queue_cb_event_enable(events_, nullptr, nullptr);
+  rd_kafka_queue_destroy(events_);
+  rd_kafka_destroy(handle_);
 }
 
-std::vector<rd_kafka_resp_err_t> KafkaProducer::Produce(std::span<const Message* const> messages,
-                                                        const std::atomic<bool>& interrupted) {
-  ASSENT_CHECK(awaited_ == 0);
-  rd_kafka_poll(handle_, 0);  // Takes the errors of the idle time, which explain nothing now.
-  connection_error_.clear();
-  reports_.assign(messages.size(), RD_KAFKA_RESP_ERR__MSG_TIMED_OUT);
-  for (size_t i = 0; i < messages.size(); ++i) {
-    if (const rd_kafka_resp_err_t error = Enqueue(*messages[i], &reports_[i])) {
-      reports_[i] = error;
-    } else {
-      ++awaited_;
-    }
+std::vector<KafkaProducer::Report> KafkaProducer::Poll() {
+  if (overdue_) return {};
+  while (rd_kafka_poll(handle_, 0) > 0) continue;
+  const MonotonicTime now = std::chrono::steady_clock::now();
+  if (now >= check_at_) {
+    check_at_ = now + Milliseconds(100);
+    // The library looks for expired records once a second.
+    const MonotonicTime expired = now - timeout_ - std::chrono::seconds(1);
+    overdue_ = std::ranges::any_of(awaited_, [&](const auto& one) { return one.second < expired; });
   }
-  // The library looks for expired records once a second.
-  const auto deadline = std::chrono::steady_clock::now() + timeout_ + std::chrono::seconds(1);
-  while (awaited_ > 0 && !interrupted && std::chrono::steady_clock::now() < deadline) {
-    rd_kafka_poll(handle_, 50);
+  if (overdue_) {
+    for (const auto& [message, since] : std::exchange(awaited_, {}))
+      reports_.push_back({message, RD_KAFKA_RESP_ERR__MSG_TIMED_OUT});
   }
-  return reports_;
+  return std::exchange(reports_, {});
 }
 
-rd_kafka_resp_err_t KafkaProducer::Enqueue(const Message& message, rd_kafka_resp_err_t* report) {
+void KafkaProducer::Produce(const Message& message) {
+  if (idle()) {  // The errors of the idle time explain nothing now.
+    rd_kafka_poll(handle_, 0);
+    connection_error_.clear();
+  }
   rd_kafka_headers_t* headers = rd_kafka_headers_new(message.headers.size() + 1);
   const auto add = [&](const std::string& name, const std::string& value) {
     rd_kafka_header_add(headers, name.data(), static_cast<ssize_t>(name.size()), value.data(),
@@ -104,27 +115,37 @@ rd_kafka_resp_err_t KafkaProducer::Enqueue(const Message& message, rd_kafka_resp
   add("assent-id", message.row.id);
   const char* key = message.key ? message.key->data() : nullptr;
   const size_t key_bytes = message.key ? message.key->size() : 0;
+  char* value = message.tombstone ? nullptr : const_cast<char*>(message.payload.data());
   const rd_kafka_resp_err_t error = rd_kafka_producev(
-      handle_, RD_KAFKA_V_TOPIC(topic_.c_str()), RD_KAFKA_V_MSGFLAGS(RD_KAFKA_MSG_F_COPY),
-      RD_KAFKA_V_VALUE(const_cast<char*>(message.payload.data()), message.payload.size()),
-      RD_KAFKA_V_KEY(key, key_bytes), RD_KAFKA_V_HEADERS(headers), RD_KAFKA_V_OPAQUE(report),
+      handle_, RD_KAFKA_V_TOPIC(TopicOf(message).c_str()), RD_KAFKA_V_MSGFLAGS(RD_KAFKA_MSG_F_COPY),
+      RD_KAFKA_V_VALUE(value, message.payload.size()), RD_KAFKA_V_KEY(key, key_bytes),
+      RD_KAFKA_V_HEADERS(headers), RD_KAFKA_V_OPAQUE(const_cast<Message*>(&message)),
       RD_KAFKA_V_END);
-  if (error) rd_kafka_headers_destroy(headers);
-  return error;
+  if (error) {
+    rd_kafka_headers_destroy(headers);
+    reports_.push_back({&message, error});
+    poll_soon_();
+  } else {
+    awaited_[&message] = std::chrono::steady_clock::now();
+  }
 }
 
 bool KafkaProducer::usable() const {
-  return awaited_ == 0 && rd_kafka_fatal_error(handle_, nullptr, 0) == RD_KAFKA_RESP_ERR_NO_ERROR;
+  return !overdue_ && rd_kafka_fatal_error(handle_, nullptr, 0) == RD_KAFKA_RESP_ERR_NO_ERROR;
 }
 
-std::string KafkaProducer::Describe(rd_kafka_resp_err_t error) const {
-  const std::string text = "topic " + topic_ + ": " + rd_kafka_err2str(error);
+std::string KafkaProducer::Describe(const Report& report) const {
+  const std::string text =
+      "topic " + Visible(TopicOf(*report.message)) + ": " + rd_kafka_err2str(report.error);
   return connection_error_.empty() ? text : text + "; " + connection_error_;
 }
 
 void KafkaProducer::OnReport(rd_kafka_t*, const rd_kafka_message_t* record, void* self) {
-  *static_cast<rd_kafka_resp_err_t*>(record->_private) = record->err;
-  --static_cast<KafkaProducer*>(self)->awaited_;
+  auto& producer = *static_cast<KafkaProducer*>(self);
+  const auto* message = static_cast<const Message*>(record->_private);
+  producer.awaited_.erase(message);
+  producer.reports_.push_back({message, record->err});
+  if (record->err == RD_KAFKA_RESP_ERR_NO_ERROR) producer.connection_error_.clear();
 }
 
 void KafkaProducer::OnError(rd_kafka_t*, int error, const char* reason, void* self) {

@@ -3,9 +3,9 @@
 
 #include <librdkafka/rdkafka.h>
 
-#include <atomic>
+#include <functional>
+#include <map>
 #include <memory>
-#include <span>
 #include <string>
 #include <vector>
 
@@ -18,30 +18,41 @@ namespace assent::outbox {
 // Not thread-safe. Destruction discards every record that the library still holds.
 class KafkaProducer {
  public:
-  // `log` must outlive the producer. UNAVAILABLE: for example, a TLS file is unreadable.
+  struct Report {
+    const Message* message;
+    rd_kafka_resp_err_t error;
+  };
+
+  // `log` must outlive the producer. Any thread may call `poll_soon`. UNAVAILABLE: for example, a
+  // TLS file is unreadable.
   static Result<std::unique_ptr<KafkaProducer>> Create(const DestinationSettings& settings,
-                                                       KafkaLog& log);
+                                                       KafkaLog& log,
+                                                       std::function<void()> poll_soon);
   ~KafkaProducer();
   KafkaProducer(const KafkaProducer&) = delete;
   KafkaProducer& operator=(const KafkaProducer&) = delete;
 
-  // Returns the delivery report of each message, in order. A report that is missing after the
-  // timeout, or once `interrupted` is set, reads as a timeout.
-  std::vector<rd_kafka_resp_err_t> Produce(std::span<const Message* const> messages,
-                                           const std::atomic<bool>& interrupted);
-  // False after a fatal error or a missing report.
+  // Poll reports each message once.
+  void Produce(const Message& message);
+  // Does not wait. Once a report is overdue, all missing ones read as timeouts.
+  std::vector<Report> Poll();
+  bool idle() const { return awaited_.empty() && reports_.empty(); }
+  // False after a fatal error or an overdue report.
   bool usable() const;
   // The error's text, and the connection failure that may have caused it.
-  std::string Describe(rd_kafka_resp_err_t error) const;
+  std::string Describe(const Report& report) const;
 
  private:
-  KafkaProducer(const DestinationSettings& settings, KafkaLog& log)
+  KafkaProducer(const DestinationSettings& settings, KafkaLog& log, std::function<void()> poll_soon)
       : topic_(settings.topic),
         timeout_(settings.timeout),
         scram_(settings.sasl_mechanism.starts_with("SCRAM")),
-        log_(log) {}
+        log_(log),
+        poll_soon_(std::move(poll_soon)) {}
 
-  rd_kafka_resp_err_t Enqueue(const Message& message, rd_kafka_resp_err_t* report);
+  const std::string& TopicOf(const Message& message) const {
+    return message.route ? *message.route : topic_;
+  }
   static void OnReport(rd_kafka_t*, const rd_kafka_message_t* record, void* self);
   static void OnError(rd_kafka_t*, int error, const char* reason, void* self);
   static void OnLog(const rd_kafka_t* handle, int level, const char* facility, const char* text);
@@ -50,9 +61,13 @@ class KafkaProducer {
   const Milliseconds timeout_;
   const bool scram_;
   KafkaLog& log_;
+  const std::function<void()> poll_soon_;
   rd_kafka_t* handle_ = nullptr;
-  std::vector<rd_kafka_resp_err_t> reports_;  // Each queued record points to its element.
-  size_t awaited_ = 0;
+  rd_kafka_queue_t* events_ = nullptr;
+  std::map<const Message*, MonotonicTime> awaited_;  // With the times of their Produce.
+  std::vector<Report> reports_;
+  MonotonicTime check_at_{};  // For overdue reports.
+  bool overdue_ = false;
   std::string connection_error_;
 };
 

@@ -3,30 +3,42 @@
 #include <atomic>
 #include <chrono>
 #include <optional>
+#include <utility>
 
+#include "base/inbox.h"
 #include "outbox/destinations/amqp_connection.h"
 
 namespace assent::outbox {
 namespace {
 
+// It has one connection, so it sends the messages that have been started as one batch.
 class RabbitMq final : public Destination {
  public:
   explicit RabbitMq(const DestinationSettings& settings) : settings_(settings) {}
 
-  std::vector<Receipt> Send(const std::vector<const Message*>& messages) override {
-    std::vector<Receipt> receipts(messages.size());
+  size_t in_flight_max() const override { return 500; }
+  void Start(const Message& message) override { started_.Post({&message, {}}); }
+
+  std::vector<Outcome> Wait(MonotonicTime until) override {
+    started_.WaitUntil(std::min(until, std::chrono::steady_clock::now() + kIdleMax));
+    std::vector<Outcome> outcomes = started_.TakeAll();
+    if (outcomes.empty()) return outcomes;
     Batch unsettled;
-    for (size_t i = 0; i < messages.size(); ++i) unsettled.push_back({messages[i], &receipts[i]});
+    for (Outcome& outcome : outcomes) unsettled.push_back({outcome.message, &outcome.receipt});
     DropStaleConnection();
     const bool reused = connection_.has_value();
     Status status = Attempt(unsettled);
     // The connection may have died silently while it was idle.
     if (!status.ok() && reused && !connection_) status = Attempt(unsettled);
     for (const auto& publication : unsettled) publication.receipt->detail = status.message();
-    return receipts;
+    return outcomes;
   }
 
-  void Interrupt() override { interrupted_ = true; }
+  void Wake() override { started_.Wake(); }
+  void Interrupt() override {
+    interrupted_ = true;
+    Wake();
+  }
 
  private:
   using Batch = std::vector<AmqpConnection::Publication>;
@@ -88,6 +100,7 @@ class RabbitMq final : public Destination {
 
   const DestinationSettings settings_;
   std::atomic<bool> interrupted_ = false;
+  Inbox<Outcome> started_{SIZE_MAX};
   std::optional<AmqpConnection> connection_;
   std::chrono::steady_clock::time_point last_used_;
   bool abandoned_ = false;  // Late answers on the connection would be taken for those of a retry.

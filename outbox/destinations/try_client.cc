@@ -4,7 +4,6 @@
 #include "base/http/poster.h"
 #include "outbox/destinations/destination.h"
 #include "outbox/destinations/webhook_request.h"
-#include "outbox/destinations/webhook_signature.h"
 
 namespace assent::outbox {
 namespace {
@@ -14,12 +13,11 @@ constexpr size_t kTryBodyBytesMax = 1 << 20;
 class HttpTryClient final : public TryClient {
  public:
   explicit HttpTryClient(const DestinationSettings& settings)
-      : key_(DecodeWebhookSecret(settings.secret).value()),
-        poster_(WebhookPosterOptions(settings, kTryBodyBytesMax)) {}
+      : settings_(settings), poster_(WebhookPosterOptions(settings, kTryBodyBytesMax)) {}
 
   Result<Response> Post(const Message& message) override {
     cancelled_ = false;
-    auto request = MakeWebhookRequest(message, key_, std::chrono::system_clock::now());
+    auto request = MakeWebhookRequest(message, settings_, std::chrono::system_clock::now());
     if (!request.ok()) return request.status();
     poster_.Start(0, *std::move(request));
     while (!cancelled_) {
@@ -42,7 +40,7 @@ class HttpTryClient final : public TryClient {
   }
 
  private:
-  const std::string key_;
+  const DestinationSettings settings_;
   http::Poster poster_;
   std::atomic<bool> cancelled_ = false;
 };

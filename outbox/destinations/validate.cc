@@ -1,4 +1,5 @@
 // Checks the settings of a destination. No sentence shows a secret.
+#include <algorithm>
 #include <utility>
 
 #include "base/net/address.h"
@@ -10,6 +11,12 @@
 
 namespace assent::outbox {
 namespace {
+
+constexpr char kInTopic[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789._-";
+
+bool IsPrintable(const std::string& text) {
+  return std::ranges::none_of(text, [](unsigned char c) { return c < 0x20 || c == 0x7f; });
+}
 
 class SettingsCheck {
  public:
@@ -25,6 +32,7 @@ class SettingsCheck {
     } else {
       return {"kind is " + Quote(settings_.kind) + "; use webhook, kafka or rabbitmq"};
     }
+    CheckRoutes();
     CheckUnused();
     // A new Kafka producer can take a second to obtain its id.
     const Milliseconds timeout_min(settings_.kind == "kafka" ? 2000 : 100);
@@ -47,15 +55,50 @@ class SettingsCheck {
     } else {
       CheckTls(url->scheme == "https", "use an https URL");
     }
-    const auto key = DecodeWebhookSecret(settings_.secret);
-    if (!key || key->size() < kWebhookKeyBytesMin) {
-      Add(std::string(settings_.secret.empty() ? "the signing secret is missing"
-                                               : "the signing secret is invalid") +
-          "; use whsec_ and at least 24 bytes in base 64, as from: "
-          "echo whsec_$(openssl rand -base64 32)");
+    CheckSigningSecret("the signing secret", settings_.secret);
+    if (!settings_.previous_secret.empty())
+      CheckSigningSecret("the previous signing secret", settings_.previous_secret);
+    if (!IsPrintable(settings_.authorization) || settings_.authorization.size() > 8192) {
+      Add("the authorization is invalid; use one line of at most 8192 bytes, such as: Bearer "
+          "TOKEN");
+    }
+    if (url && url->has_user && !settings_.authorization.empty()) {
+      Add("url contains a user, and an authorization is set; keep one");
+    }
+    const auto proxy = ParseUrl(settings_.proxy);
+    if (!settings_.proxy.empty() &&
+        (!proxy || (proxy->scheme != "http" && proxy->scheme != "https"))) {
+      Add("proxy is " + Quote(RedactUrl(settings_.proxy)) + "; use http://HOST:PORT, or https");
     }
     if (settings_.concurrency < 1 || settings_.concurrency > 256) {
       Add("concurrency is " + std::to_string(settings_.concurrency) + "; use 1 to 256");
+    }
+  }
+
+  void CheckSigningSecret(const std::string& what, const std::string& secret) {
+    const auto key = DecodeWebhookSecret(secret);
+    if (key && key->size() >= kWebhookKeyBytesMin) return;
+    Add(what + (secret.empty() ? " is missing" : " is invalid") +
+        "; use whsec_ and at least 24 bytes in base 64, as from: "
+        "echo whsec_$(openssl rand -base64 32)");
+  }
+
+  void CheckRoutes() {
+    constexpr size_t kAllBytesMax = 16 << 10;
+    size_t bytes = 0;
+    for (const std::string& route : settings_.routes) {
+      bytes += route.size() + 1;
+      const std::string name = route.substr(0, route.size() - (route.ends_with('*') ? 1 : 0));
+      const bool fits_kind =
+          settings_.kind != "kafka" || name.find_first_not_of(kInTopic) == name.npos;
+      if (route.empty() || route.size() > 255 || !IsPrintable(route) ||
+          name.find('*') != name.npos || !fits_kind) {
+        Add("routes contains " + Quote(route) +
+            "; use a topic or a routing key, or its beginning followed by *");
+      }
+    }
+    if (bytes > kAllBytesMax) {
+      Add("routes has " + std::to_string(bytes) + " bytes; use at most 16384, or prefixes with *");
     }
   }
 
@@ -68,7 +111,6 @@ class SettingsCheck {
       }
     }
     const std::string& topic = settings_.topic;
-    constexpr char kInTopic[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789._-";
     if (topic.empty() || topic.size() > 249 || topic == "." || topic == ".." ||
         topic.find_first_not_of(kInTopic) != topic.npos) {
       Add("topic is " + Quote(topic) + "; use 1 to 249 letters, digits, '.', '_' and '-'");
@@ -129,6 +171,10 @@ class SettingsCheck {
         {"tls", !kafka && settings_.tls},
         {"exchange", !rabbitmq && !settings_.exchange.empty()},
         {"routing_key", !rabbitmq && !settings_.routing_key.empty()},
+        {"routes", !kafka && !rabbitmq && !settings_.routes.empty()},
+        {"previous_secret_file", (kafka || rabbitmq) && !settings_.previous_secret.empty()},
+        {"authorization_file", (kafka || rabbitmq) && !settings_.authorization.empty()},
+        {"proxy", (kafka || rabbitmq) && !settings_.proxy.empty()},
         {"user", !kafka && !rabbitmq && !settings_.user.empty()},
     };
     for (const auto& [option, unused] : options) {

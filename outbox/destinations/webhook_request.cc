@@ -57,6 +57,7 @@ http::PosterOptions WebhookPosterOptions(const DestinationSettings& settings,
                                          size_t response_bytes_max) {
   return {.url = settings.url,
           .user_agent = "assent-agent",
+          .proxy = settings.proxy,
           .ca_file = settings.tls_ca_file,
           .cert_file = settings.tls_cert_file,
           .key_file = settings.tls_key_file,
@@ -65,8 +66,10 @@ http::PosterOptions WebhookPosterOptions(const DestinationSettings& settings,
           .response_bytes_max = response_bytes_max};
 }
 
-Result<http::PostRequest> MakeWebhookRequest(const Message& message, std::string_view key,
+Result<http::PostRequest> MakeWebhookRequest(const Message& message,
+                                             const DestinationSettings& settings,
                                              std::chrono::system_clock::time_point now) {
+  if (Status status = CheckFields(message, settings); !status.ok()) return status;
   bool has_type = false;
   for (const auto& [name, value] : message.headers) {
     if (Status status = CheckHttpHeader(name, value); !status.ok()) return status;
@@ -89,7 +92,14 @@ Result<http::PostRequest> MakeWebhookRequest(const Message& message, std::string
   if (message.key) request.headers.emplace_back("assent-key", PercentEncode(*message.key));
   request.headers.emplace_back("webhook-id", id);
   request.headers.emplace_back("webhook-timestamp", timestamp);
-  request.headers.emplace_back("webhook-signature", SignWebhook(key, id, timestamp, request.body));
+  const auto sign = [&](const std::string& secret) {
+    return SignWebhook(DecodeWebhookSecret(secret).value(), id, timestamp, request.body);
+  };
+  std::string signatures = sign(settings.secret);
+  if (!settings.previous_secret.empty()) signatures += " " + sign(settings.previous_secret);
+  request.headers.emplace_back("webhook-signature", std::move(signatures));
+  if (!settings.authorization.empty())
+    request.headers.emplace_back("Authorization", settings.authorization);
   return request;
 }
 

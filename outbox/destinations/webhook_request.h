@@ -3,7 +3,6 @@
 
 #include <chrono>
 #include <cstddef>
-#include <string_view>
 
 #include "base/http/poster.h"
 #include "base/status.h"
@@ -15,8 +14,9 @@ namespace assent::outbox {
 http::PosterOptions WebhookPosterOptions(const DestinationSettings& settings,
                                          size_t response_bytes_max);
 
-// Signs with `key`. INVALID_ARGUMENT: a header of the message is invalid or reserved.
-Result<http::PostRequest> MakeWebhookRequest(const Message& message, std::string_view key,
+// INVALID_ARGUMENT: a header of the message is invalid or reserved, or it has a route.
+Result<http::PostRequest> MakeWebhookRequest(const Message& message,
+                                             const DestinationSettings& settings,
                                              std::chrono::system_clock::time_point now);
 
 }  // namespace assent::outbox

@@ -1,18 +1,19 @@
-// The thread that performs the actions of one destination's Relay.
+// The threads of one destination. One runs its Relay and sends; the other waits for the database.
 #pragma once
 
+#include <atomic>
 #include <functional>
 #include <memory>
 #include <optional>
 #include <string>
 #include <thread>
 
+#include "base/inbox.h"
 #include "outbox/core/relay.h"
 #include "outbox/destinations/destination.h"
 #include "outbox/relay/metrics.h"
-#include "outbox/relay/pacer.h"
 #include "outbox/relay/problem.h"
-#include "outbox/relay/store_handle.h"
+#include "outbox/relay/relay_session.h"
 
 namespace assent::outbox {
 
@@ -23,20 +24,23 @@ class Delivery {
     Registration registration;
     std::unique_ptr<Destination> destination;
     DestinationMetrics& metrics;
+    int attempts_max = 0;        // As in Relay::Settings.
+    SentTries* tries = nullptr;  // Of a service.
   };
 
   // `met_seals` is called when rows wait for their seals.
-  Delivery(const Database& database, Route route, Duration poll, std::function<void()> met_seals);
+  Delivery(const Database& database, Route route, const AcceptedServer& accepted, Duration poll,
+           std::function<void()> met_seals);
   ~Delivery();
 
   // It does nothing until this is called.
   void Start();
   // Rows may have become deliverable.
-  void Wake() { pacer_.Wake(); }
+  void Wake() { Signal(woken_); }
   // Also ends the backoff of a destination that was down.
-  void RetryNow() { pacer_.Interrupt(); }
+  void RetryNow() { Signal(retries_now_); }
   void Stop();
-  // After Stop: waits for the thread.
+  // After Stop: waits for the threads.
   void Join();
 
   const Registration& registration() const { return route_.registration; }
@@ -44,27 +48,34 @@ class Delivery {
   std::string problem() const { return problem_.Get(); }
 
  private:
+  struct Exchanged {
+    Result<std::optional<Page>> page;
+    bool unaccepted = false;
+  };
+
+  void Signal(std::atomic<bool>& flag);
   void Run();
-  RelayEvent Perform(const ReadRows& action);
-  RelayEvent Perform(const SendWave& action);
-  RelayEvent Perform(const Settle& action);
-  RelayEvent Perform(const Sleep& action);
-  Result<std::vector<Message>> ReadIfClaimed(Store& store, const ReadRows& action);
-  bool OutageHoldsMessages();
-  RelayEvent Failed(const Status& status);
+  void RunExchanges();
+  // Returns when to wake the relay again for aborted tries.
+  MonotonicTime HastenCancels();
+  void Take(Exchanged& exchanged);
+  void Take(const Outcome& outcome);
 
   const std::string resource_;
+  Relay relay_;  // The destination points into it.
   const Route route_;
   const std::function<void()> met_seals_;
-  StoreHandle store_;
-  Relay relay_;
-  // One agent delivers, so that messages are not duplicated. Safety does not depend on that.
-  bool claimed_ = false;
-  MonotonicTime claim_at_{};
-  MonotonicTime cancel_at_{};
+  RelaySession session_;
+  Inbox<Exchange> exchanges_{SIZE_MAX};
+  Inbox<Exchanged> exchanged_{SIZE_MAX};
+  std::atomic<bool> woken_ = false;
+  std::atomic<bool> retries_now_ = false;
+  std::atomic<bool> stopped_ = false;
+  MonotonicTime hasten_at_{};
   MonotonicTime log_rejection_at_{};
+  std::optional<MonotonicTime> unaccepted_since_;
+  std::string database_problem_;
   Problem problem_;
-  Pacer pacer_;
   std::thread thread_;
 };
 

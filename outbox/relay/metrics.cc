@@ -28,6 +28,9 @@ void Metrics::Expose(metrics::Page& page) const {
     page.Gauges("assent_outbox_blocked_keys",
                 "Keys whose first message has failed, or waits for its transaction.")
         .Series(labels, one.blocked_keys);
+    page.Gauges("assent_outbox_dead_letters",
+                "Messages that have reached the attempt limit, counted up to 100,000.")
+        .Series(labels, one.dead_letters);
     auto attempts = page.Counters("assent_outbox_attempts_total", "Delivery attempts, by result.");
     for (const auto& [result, counter] : {std::pair{"delivered", &one.delivered},
                                           {"rejected", &one.rejected},

@@ -14,10 +14,11 @@
 namespace assent::outbox {
 
 struct DestinationMetrics {
-  metrics::Gauge up;  // The next three are current.
+  metrics::Gauge up;  // The next four are current.
   metrics::Gauge messages;
   metrics::Gauge oldest_age_ms;
   metrics::Gauge blocked_keys;
+  metrics::Gauge dead_letters;
   metrics::Counter delivered;
   metrics::Counter rejected;
   metrics::Counter unavailable;

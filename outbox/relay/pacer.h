@@ -11,18 +11,16 @@ namespace assent::outbox {
 // Thread-safe. A signal that arrives while the thread is awake ends its next sleep.
 class Pacer {
  public:
-  // Returns false after Stop. A sleep that is not `idle` ends early only by Interrupt.
+  // Returns false after Stop. A sleep that is not `idle` ends early only by Stop.
   bool Sleep(Duration pause, bool idle = true) EXCLUDES(mutex_) {
     const MonotonicTime until = std::chrono::steady_clock::now() + pause;
     MutexLock lock(mutex_);
-    while (!stopped_ && !interrupted_ && !(idle && woken_) && changed_.WaitUntil(mutex_, until)) {
+    while (!stopped_ && !(idle && woken_) && changed_.WaitUntil(mutex_, until)) {
     }
-    interrupted_ = false;
     woken_ = woken_ && !idle;
     return !stopped_;
   }
   void Wake() EXCLUDES(mutex_) { Set(&Pacer::woken_); }
-  void Interrupt() EXCLUDES(mutex_) { Set(&Pacer::interrupted_); }
   void Stop() EXCLUDES(mutex_) { Set(&Pacer::stopped_); }
   bool stopped() EXCLUDES(mutex_) {
     MutexLock lock(mutex_);
@@ -39,7 +37,6 @@ class Pacer {
   Mutex mutex_;
   CondVar changed_;
   bool woken_ = false;
-  bool interrupted_ = false;
   bool stopped_ = false;
 };
 

@@ -69,7 +69,7 @@ class ServiceSession final : public ForwardingSession {
                    "a service can't be part of a serializable transaction, a snapshot or a "
                    "read-only branch");
     }
-    gtrid_ = ToString(gid.gtrid);
+    gtrid_ = gid.gtrid;
     failure_.reset();
     cancelled_ = false;
     // The branch has to see rows that are inserted after its start.
@@ -114,13 +114,15 @@ class ServiceSession final : public ForwardingSession {
       Result<RowId> row = store.InsertTry(service_.name, message.action, message.payload);
       if (!row.ok()) return row.status();
       message.row = *row;
-      return store.StatementsOfTry(*row, gtrid_);
+      return store.StatementsOfTry(*row, ToString(gtrid_));
     });
     if (!statements.ok()) return Error(Cause::kUnavailable, statements.status().message());
     ASSENT_FAILPOINT("agent.try.inserted");
     if (auto error = Change(statements->confirm)) return *error;
     if (auto error = Change(statements->seal)) return *error;
     ASSENT_FAILPOINT("agent.try.locked");
+    service_.tries.AwaitCancels();
+    service_.tries.Sending(gtrid_, message.row);
     auto result = Post(message);
     ASSENT_FAILPOINT("agent.try.answered");
     if (keep_on_error && std::holds_alternative<WorkError>(result)) {
@@ -153,6 +155,7 @@ class ServiceSession final : public ForwardingSession {
     std::string& body = response->body;
     if (status / 100 != 2) {
       const bool transient = status == 408 || status == 429 || (status >= 502 && status <= 504);
+      if (status / 100 == 4) service_.tries.Refused(gtrid_, message.row);
       const std::string code = "HTTP " + std::to_string(status);
       return Error(transient ? Cause::kUnavailable : Cause::kStatementFailed,
                    "TRY " + message.action + " has received " + code + ": " + Excerpt(body), code);
@@ -166,7 +169,7 @@ class ServiceSession final : public ForwardingSession {
   const Service service_;
   StoreHandle store_;
   const std::unique_ptr<TryClient> client_;
-  std::string gtrid_;
+  Gtrid gtrid_;
   std::optional<WorkError> failure_;
   std::atomic<bool> cancelled_ = false;
 };

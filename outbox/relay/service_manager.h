@@ -8,6 +8,7 @@
 
 #include "adapters/resource_manager.h"
 #include "outbox/destinations/destination.h"
+#include "outbox/relay/sent_tries.h"
 
 namespace assent::outbox {
 
@@ -17,6 +18,7 @@ struct Service {
   std::string kind;      // Of that database.
   uint32_t body_bytes_max = 0;
   std::function<std::unique_ptr<TryClient>()> make_client;
+  SentTries& tries;
 };
 
 // `database` must use the service's name in its gids.

@@ -76,6 +76,8 @@ std::string Upkeep::Survey() {
       registered_ = false;  // As after a restore of the database.
       continue;
     }
+    if (own->lacks_kind) registered_ = false;
+    metrics.dead_letters.Set(own->dead_letters);
     metrics.messages.Set(own->messages);
     metrics.oldest_age_ms.Set(own->oldest_age.count());
     metrics.blocked_keys.Set(own->blocked_keys);
@@ -93,7 +95,10 @@ std::string Upkeep::ProblemOf(const Backlog& backlog) const {
   if (backlog.blocked_keys > 0) {
     return "destination " + backlog.destination + " has blocked keys: see " + list + " --blocked`";
   }
-  if (backlog.oldest_age < kOverdueAge) return "";
+  if (backlog.oldest_age < kOverdueAge) {
+    if (backlog.dead_letters == 0) return "";
+    return "destination " + backlog.destination + " has dead letters: see " + list + " --dead`";
+  }
   return "a message for " + std::string(backlog.paused ? "the paused " : "") + "destination " +
          backlog.destination + " has waited for over a minute: see " + list + "`";
 }

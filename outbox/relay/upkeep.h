@@ -32,6 +32,7 @@ class Upkeep {
 
   // Empty once the destinations are registered, which allows publishing.
   std::string Register();
+  void RegisterAgain() { registered_ = false; }
   void SurveySoon() { survey_at_ = {}; }
 
  private:

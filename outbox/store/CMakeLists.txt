@@ -12,7 +12,8 @@ add_library(assent_outbox_schema STATIC ${CMAKE_CURRENT_BINARY_DIR}/schema_files
 add_library(assent::outbox_schema ALIAS assent_outbox_schema)
 target_link_libraries(assent_outbox_schema PUBLIC assent::base PRIVATE assent::warnings)
 
-add_library(assent_outbox_store STATIC message_queries.cc mysql_dialect.cc postgres_dialect.cc sql_runner.cc store.cc)
+add_library(assent_outbox_store STATIC
+  lane_reader.cc message_changes.cc message_columns.cc message_queries.cc mysql_dialect.cc postgres_dialect.cc sql_runner.cc store.cc)
 add_library(assent::outbox_store ALIAS assent_outbox_store)
 target_link_libraries(assent_outbox_store PUBLIC assent::adapters_common assent::outbox_schema
-                      PRIVATE assent::warnings)
+                      PRIVATE absl::strings assent::warnings)

@@ -14,11 +14,15 @@ namespace assent::outbox {
 // The most rows that a statement prunes, cancels or inserts. Available as {batch}.
 inline constexpr int kBatchRows = 500;
 
+// The position of `kind` in the table of destinations, which lacks it until it is upgraded.
+inline constexpr size_t kKindColumn = 3;
+
 struct Dialect {
   std::string_view table_prefix;
   bool numbers_parameters = false;  // Otherwise each is a question mark.
   // {now}: the database's clock. {by_destination}: an index hint for the outbox. {lane} and
-  // {payload}: those of the outbox row `o`.
+  // {payload}: those of the outbox row `o`. {reason_line}: the reason of the block `b`, without
+  // its response. SqlRunner adds {head_id}, a column of the blocks.
   std::vector<std::pair<std::string_view, std::string_view>> fragments;
   // The clause that makes an INSERT overwrite `columns` in the row that has the same `key`.
   std::string (*on_conflict)(std::string_view key, const std::vector<std::string_view>& columns);
@@ -33,17 +37,22 @@ struct Dialect {
   std::string_view shows_early{};
   std::string_view flush_log{};  // $1: destination. Makes every visible commit durable.
 
-  // Returns a cheaper form of delete_rows, which waits if one of the rows is locked, and deletes
-  // nothing if the destination has blocks. May be null.
-  std::string (*delete_directly)(std::string_view destination, const std::vector<RowId>& rows);
+  // The name under which the rows of a lane are parked (queues.h), from two expressions.
+  std::string (*parked_queue)(std::string_view destination, std::string_view lane);
 
-  // None of these reads or waits for a row that it does not change.
-  std::string_view select_payloads;  // $1: destination. $2: RowList. Returns id and payload.
-  std::string_view delete_rows;      // $1: destination. $2: RowList.
-  std::string_view delete_seals;     // $1: a JSON array of tokens.
-  std::string_view prune_keys;       // $1: age.
-  std::string_view prune_inbox;      // $1: age.
-  std::string_view cancel_tries;     // $1: service. $2: age.
+  // Returns a cheaper form of delete_rows, which waits if one of the rows is locked. May be null.
+  std::string (*delete_directly)(std::string_view destination, const std::vector<LaneRow>& rows);
+
+  // None of these reads or waits for a row that it does not change. The first four also find
+  // parked rows, and take $1: destination, and $2: RowList.
+  std::string (*update_rows)(std::string_view assignments);  // Skips no locked row.
+  std::string_view select_payloads;                          // Returns seq and payload.
+  std::string_view delete_rows;
+  std::string_view cancel_rows;
+  std::string_view delete_seals;  // $1: a JSON array of tokens.
+  std::string_view prune_keys;    // $1: age.
+  std::string_view prune_inbox;   // $1: age.
+  std::string_view cancel_tries;  // $1: service. $2: age.
 };
 
 const Dialect& PostgresDialect();

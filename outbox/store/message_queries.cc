@@ -1,159 +1,67 @@
-// Other tables are read through scalar subqueries, which no planner turns into a join: each query
-// then walks one index of the outbox in order, and stops at its limit.
 #include "outbox/store/message_queries.h"
 
+#include <absl/strings/escaping.h>
+
 #include <algorithm>
-#include <map>
+#include <charconv>
+#include <iterator>
 #include <set>
 
 #include "base/concat.h"
+#include "outbox/store/message_columns.h"
+#include "outbox/store/queues.h"
 
 namespace assent::outbox {
 namespace {
 
-// Read returns this many bytes of payloads at most, or one message.
-constexpr int64_t kReadBytesMax = 4 << 20;
+enum ListedField : uint8_t { kAgeField = kMessageFields, kFailuresField, kReasonField };
 
-// The positions of MessageColumns, and of the columns that follow them.
-enum Field : uint8_t {
-  kSeqField,
-  kIdField,
-  kKeyField,
-  kOperationField,
-  kActionField,
-  kPayloadBytesField,
-  kSealField,
-  kFailuresField,
-  kHeadersField,
-  kPayloadField,
-  kAgeField,
-  kReasonField,
-};
-
-constexpr std::string_view kSealOfRow = "(SELECT s.gtrid FROM #seals s WHERE s.token = o.token)";
-constexpr std::string_view kOfDestination =
-    " FROM #outbox o {by_destination} WHERE o.destination = $1";
-
-// A column of the block of the row's lane, or NULL. EXISTS runs once for the statement, and usually
-// saves a lookup for each row.
-std::string OfBlock(std::string_view column, std::string_view condition) {
-  return Concat({"CASE WHEN EXISTS (SELECT 1 FROM #blocks WHERE destination = $1) THEN (SELECT b.",
-                 column,
-                 " FROM #blocks b WHERE b.destination = o.destination AND b.lane = {lane} AND ",
-                 condition, ") END"});
-}
-
-std::string ReasonOfRow() { return OfBlock("reason", "b.id = o.id"); }
-
-std::string MessageColumns() {
-  return Concat({"SELECT o.seq, o.id, o.msg_key, o.operation, o.action, o.payload_bytes, ",
-                 kSealOfRow, ", ", OfBlock("failures", kBlockHasRow)});
-}
-
-std::string ListedColumns(std::string_view headers_and_payload) {
-  return Concat(
-      {MessageColumns(), ", ", headers_and_payload, ", {now} - o.created_ms, ", ReasonOfRow()});
-}
-
-Operation OperationNamed(std::string_view name) {
-  for (Operation operation : {Operation::kOpen, Operation::kConfirm, Operation::kCancel}) {
-    if (name == OperationName(operation)) return operation;
-  }
-  return Operation::kMessage;
-}
-
-std::vector<std::pair<std::string, std::string>> HeadersOfLines(std::string_view lines) {
-  std::vector<std::pair<std::string, std::string>> headers;
-  while (!lines.empty()) {
-    const std::string_view line = lines.substr(0, lines.find('\n'));
-    lines.remove_prefix(std::min(lines.size(), line.size() + 1));
-    const size_t colon = line.find(':');
-    headers.emplace_back(line.substr(0, colon), line.substr(colon + 1));
-  }
-  std::ranges::sort(headers);  // The databases order the members of an object differently.
-  return headers;
-}
-
-Message TakeMessage(Values& row) {
-  Message message{.row = {.seq = IntegerOf(row[kSeqField]), .id = TakeString(row[kIdField])},
-                  .operation = OperationNamed(TakeString(row[kOperationField])),
-                  .action = TakeString(row[kActionField]),
-                  .headers = HeadersOfLines(TakeString(row[kHeadersField])),
-                  .payload = TakeString(row[kPayloadField]),
-                  .sealed_by = TakeString(row[kSealField]),
-                  .failures = static_cast<int>(IntegerOf(row[kFailuresField]))};
-  if (!IsNull(row[kKeyField])) message.key = TakeString(row[kKeyField]);
-  return message;
-}
+constexpr std::string_view kBlockOfRow = "b.{head_id} = o.id AND b.seq = o.seq AND b.failures > 0";
 
 // The database's clock may have been set back.
 Milliseconds AgeOf(const adapters::Value& value) {
   return Milliseconds(std::max<int64_t>(IntegerOf(value), 0));
 }
 
-Listed TakeListed(const std::string& destination, Values& row) {
-  return {.destination = destination,
-          .message = TakeMessage(row),
-          .payload_bytes = IntegerOf(row[kPayloadBytesField]),
-          .age = AgeOf(row[kAgeField]),
-          .blocked_by = TakeString(row[kReasonField])};
+Listed TakeListed(Values& row, bool payloads) {
+  Listed listed{.message = TakeMessage(row),
+                .payload_bytes = IntegerOf(row[kPayloadBytesField]),
+                .age = AgeOf(row[kAgeField])};
+  Message& message = listed.message;
+  message.failures = static_cast<int>(IntegerOf(row[kFailuresField]));
+  std::string stored = TakeString(row[kReasonField]);
+  std::erase_if(message.headers, [&](const auto& header) {
+    const auto& [name, value] = header;
+    if (name != kDeadHeader) return !payloads;
+    listed.dead = true;
+    std::from_chars(value.data(), value.data() + value.size(), message.failures);
+    stored = absl::HexStringToBytes(value.substr(value.find(' ') + 1));
+    return true;
+  });
+  Block block = ReasonAndResponseOf(stored);
+  listed.blocked_by = std::move(block.reason);
+  listed.response = std::move(block.response);
+  return listed;
 }
 
-std::string OldestRows(size_t limit) {
-  return " ORDER BY o.seq LIMIT " + std::to_string(std::min<size_t>(limit, INT32_MAX));
+std::string Counted(std::string_view from) {
+  return Concat({"(SELECT COUNT(*) FROM (SELECT 1", from, " LIMIT ", std::to_string(kCountMax),
+                 ") counted)"});
 }
 
 }  // namespace
 
-Result<std::vector<Message>> MessageQueries::Read(const std::string& destination, size_t limit,
-                                                  bool retries) {
-  const auto inline_bytes_max = static_cast<int64_t>(kReadBytesMax / std::max<size_t>(limit, 1));
-  auto rows = runner_.Query(
-      "reading the outbox",
-      Concat({MessageColumns(), ", o.headers, CASE WHEN o.payload_bytes <= $2 THEN {payload} END",
-              kOfDestination,
-              " AND (SELECT COUNT(*) FROM #pauses WHERE destination = $1) = 0"
-              " AND o.operation <> 'open' AND COALESCE(",
-              OfBlock("until_ms", kBlockHasRow), retries ? ", 0) <= {now}" : ", -1) < 0",
-              OldestRows(limit)}),
-      {destination, inline_bytes_max});
-  if (!rows.ok()) return rows.status();
-  std::vector<Message> messages;
-  std::vector<size_t> large;
-  int64_t bytes = 0;
-  for (Values& row : *rows) {
-    bytes += IntegerOf(row[kPayloadBytesField]);
-    if (bytes > kReadBytesMax && !messages.empty()) break;
-    if (IsNull(row[kPayloadField])) large.push_back(messages.size());
-    messages.push_back(TakeMessage(row));
-  }
-  if (Status fetched = FetchPayloads(destination, large, messages); !fetched.ok()) return fetched;
-  return messages;
+std::string MessageQueries::QueueOfBlock() const {
+  return runner_.dialect().parked_queue("b.destination", "b.lane");
 }
 
-Status MessageQueries::FetchPayloads(const std::string& destination,
-                                     const std::vector<size_t>& large,
-                                     std::vector<Message>& messages) {
-  if (large.empty()) return Ok();
-  std::vector<RowId> wanted;
-  wanted.reserve(large.size());
-  for (const size_t position : large) wanted.push_back(messages[position].row);
-  auto rows = runner_.Query("reading payloads", runner_.dialect().select_payloads,
-                            {destination, RowList(wanted)});
-  if (!rows.ok()) return rows.status();
-  std::map<std::string, std::string> payloads;
-  for (Values& row : *rows) {
-    if (!IsNull(row[1])) payloads[TakeString(row[0])] = TakeString(row[1]);
-  }
-  for (const size_t position : large) {
-    const auto found = payloads.find(messages[position].row.id);
-    if (found == payloads.end()) {
-      messages.resize(position);  // The row was deleted meanwhile; the result stays a prefix.
-      break;
-    }
-    messages[position].payload = std::move(found->second);
-  }
-  return Ok();
+// NULL if the row `o` that has caused the block is gone.
+std::string MessageQueries::OfBlockedRow(std::string_view expression) const {
+  const auto in = [&](std::string_view queue) {
+    return Concat(
+        {"(SELECT ", expression, kFromQueue, queue, " AND o.seq = b.seq AND o.id = b.{head_id})"});
+  };
+  return Concat({"COALESCE(", in(QueueOfBlock()), ", ", in("b.destination"), ")"});
 }
 
 Result<std::vector<std::string>> MessageQueries::DestinationNames() {
@@ -170,29 +78,44 @@ Result<std::vector<std::string>> MessageQueries::DestinationNames() {
                               {last});
     if (!next.ok()) return next.status();
     if (next->empty()) return std::vector<std::string>(names.begin(), names.end());
-    last = TakeString(next->front()[0]);
-    names.insert(last);
+    const std::string queue = TakeString(next->front()[0]);
+    last = std::max(queue, AfterParkedQueues(*names.insert(DestinationOfQueue(queue)).first));
   }
 }
 
 Result<Backlog> MessageQueries::BacklogOf(const std::string& destination) {
-  const std::string limit = " LIMIT " + std::to_string(kCountMax);
+  constexpr std::string_view kWhat = "measuring the backlog";
+  const auto created = [](std::string_view queue) {
+    return Concat({"(SELECT o.created_ms", kFromQueue, queue, OldestRows(1), ")"});
+  };
   const auto rows = runner_.Query(
-      "measuring the backlog",
-      Concat({"SELECT (SELECT COUNT(*) FROM #pauses WHERE destination = $1),"
-              " (SELECT COUNT(*) FROM (SELECT 1",
-              kOfDestination, limit, ") counted), {now} - (SELECT o.created_ms", kOfDestination,
-              OldestRows(1),
-              "), (SELECT COUNT(*) FROM (SELECT 1 FROM #blocks b WHERE b.destination = $1 AND ",
-              kBlockHasRow, limit, ") blocked)"}),
-      {destination});
+      kWhat,
+      Concat(
+          {"SELECT (SELECT COUNT(*) FROM #pauses WHERE destination = $1), ",
+           Counted(Concat({kFromQueue, "$1"})), " + ",
+           Counted(
+               " FROM #outbox o {by_destination} WHERE o.destination > $2 AND o.destination < $3"),
+           ", {now} - ", created("$1"), ", {now} - (SELECT MIN(", created(QueueOfBlock()),
+           ") FROM (SELECT destination, lane FROM #blocks WHERE destination = $1 LIMIT ",
+           std::to_string(kCountMax), ") b), ",
+           Counted(" FROM #blocks b WHERE b.destination = $1 AND b.failures > 0 AND " +
+                   OfBlockedRow("1") + " = 1"),
+           ", ", Counted(Concat({kFromQueue, "$4"}))}),
+      {destination, BeforeParkedQueues(destination), AfterParkedQueues(destination),
+       DeadQueue(destination)});
   if (!rows.ok()) return rows.status();
+  const auto registered =
+      runner_.Query(kWhat, "SELECT * FROM #destinations WHERE name = $1", {destination});
+  if (!registered.ok()) return registered.status();
   const Values& row = rows->at(0);
   return Backlog{.destination = destination,
                  .paused = IntegerOf(row[0]) != 0,
-                 .messages = IntegerOf(row[1]),
-                 .oldest_age = AgeOf(row[2]),
-                 .blocked_keys = IntegerOf(row[3])};
+                 .messages = std::min(IntegerOf(row[1]), kCountMax),
+                 .oldest_age = std::max(AgeOf(row[2]), AgeOf(row[3])),
+                 .blocked_keys = IntegerOf(row[4]),
+                 .dead_letters = IntegerOf(row[5]),
+                 .lacks_kind = !registered->empty() && registered->at(0).size() > kKindColumn &&
+                               IsNull(registered->at(0)[kKindColumn])};
 }
 
 Result<std::vector<Backlog>> MessageQueries::Survey() {
@@ -207,29 +130,111 @@ Result<std::vector<Backlog>> MessageQueries::Survey() {
   return backlogs;
 }
 
-Result<std::vector<Listed>> MessageQueries::List(const std::string& destination, bool blocked,
-                                                 size_t limit) {
-  const std::string condition =
-      blocked ? Concat({" AND (", ReasonOfRow(), " IS NOT NULL OR ", kSealOfRow, " IS NOT NULL)"})
-              : "";
+Result<std::vector<Listed>> MessageQueries::ListQueue(const std::string& destination,
+                                                      const std::string& queue,
+                                                      const std::string& condition, size_t limit,
+                                                      bool payloads) {
   auto rows = runner_.Query(
       "listing messages",
-      Concat({ListedColumns("NULL, NULL"), kOfDestination, condition, OldestRows(limit)}),
-      {destination});
+      Concat({MessageColumns(), payloads ? "{payload}" : "NULL", ", {now} - o.created_ms, ",
+              OfBlock("failures", kBlockOfRow), ", ", OfBlock("reason", kBlockOfRow), kFromQueue,
+              "$2", condition, OldestRows(limit)}),
+      {destination, queue});
   if (!rows.ok()) return rows.status();
   std::vector<Listed> listed;
-  for (Values& row : *rows) listed.push_back(TakeListed(destination, row));
+  for (Values& row : *rows) listed.push_back(TakeListed(row, payloads));
   return listed;
 }
 
+Result<std::vector<Listed>> MessageQueries::List(const std::string& destination, Listing listing,
+                                                 size_t limit) {
+  if (listing == Listing::kDead) return ListQueue(destination, DeadQueue(destination), "", limit);
+  const bool stuck = listing == Listing::kStuck;
+  const std::string condition = !stuck ? ""
+                                       : Concat({" AND (", OfBlock("seq", kBlockOfRow),
+                                                 " IS NOT NULL OR ", kSealOfRow, " IS NOT NULL)"});
+  // A row that is parked meanwhile is found twice, and not missed.
+  auto listed = ListQueue(destination, destination, condition, limit);
+  if (!listed.ok()) return listed;
+  auto queues = runner_.Query(
+      "listing messages",
+      Concat({"SELECT name, head FROM (SELECT ", QueueOfBlock(), " AS name, (SELECT o.seq",
+              kFromQueue, QueueOfBlock(), OldestRows(1),
+              ") AS head FROM #blocks b WHERE b.destination = $1) queues WHERE head IS NOT NULL"
+              " ORDER BY head LIMIT ",
+              std::to_string(limit)}),
+      {destination});
+  if (!queues.ok()) return queues.status();
+  const auto number = [](const Listed& one) { return one.message.row.seq; };
+  for (Values& queue : *queues) {
+    const int64_t head = IntegerOf(queue[1]);
+    if (listed->size() == limit && head > number(listed->back())) break;
+    auto parked = ListQueue(destination, TakeString(queue[0]),
+                            stuck ? condition + " AND o.seq = " + std::to_string(head) : "", limit);
+    if (!parked.ok()) return parked;
+    std::ranges::move(*parked, std::back_inserter(*listed));
+    std::ranges::sort(*listed, {}, number);
+    listed->erase(std::ranges::unique(*listed, {}, number).begin(), listed->end());
+    listed->resize(std::min(listed->size(), limit));
+  }
+  return listed;
+}
+
+// The queues are searched in the order in which a row passes through them.
 Result<std::optional<Listed>> MessageQueries::Find(const std::string& destination, int64_t seq) {
-  auto rows = runner_.Query(
-      "reading a message",
-      Concat({ListedColumns("o.headers, {payload}"), kOfDestination, " AND o.seq = $2"}),
-      {destination, seq});
+  const std::string has_number = " AND o.seq = " + std::to_string(seq);
+  const auto in = [&](const std::string& queue) {
+    return ListQueue(destination, queue, has_number, 1, /*payloads=*/true);
+  };
+  auto found = in(destination);
+  if (found.ok() && found->empty()) {
+    auto queue = runner_.Query(
+        "finding a message",
+        Concat({"SELECT ", QueueOfBlock(), " FROM #blocks b WHERE b.destination = $1 AND (SELECT 1",
+                kFromQueue, QueueOfBlock(), has_number, ") = 1"}),
+        {destination});
+    if (!queue.ok()) return queue.status();
+    found = in(queue->empty() ? DeadQueue(destination) : TakeString(queue->at(0)[0]));
+  }
+  if (!found.ok()) return found.status();
+  return found->empty() ? std::optional<Listed>() : std::move(found->front());
+}
+
+Result<std::vector<LaneRow>> MessageQueries::Rows(const std::string& sql,
+                                                  const Values& parameters) {
+  auto rows = runner_.Query("selecting messages", sql + " LIMIT {batch}", parameters);
   if (!rows.ok()) return rows.status();
-  if (rows->empty()) return std::optional<Listed>();
-  return std::optional(TakeListed(destination, rows->front()));
+  std::vector<LaneRow> selected;
+  for (Values& row : *rows)
+    selected.push_back({{IntegerOf(row[0]), TakeString(row[1])}, TakeString(row[2])});
+  return selected;
+}
+
+Result<std::vector<LaneRow>> MessageQueries::Select(const std::string& destination,
+                                                    const Selection& selection) {
+  const std::string of_queue = Concat({"SELECT o.seq, o.id, {lane}", kFromQueue});
+  const adapters::Bytes text{selection.text};
+  switch (selection.kind) {
+    case Selection::Kind::kDead:
+      return Rows(of_queue + "$1 ORDER BY o.seq", {DeadQueue(destination)});
+    case Selection::Kind::kFailing:
+      // The text is not searched in the response, which the caller may not be allowed to read.
+      return Rows(
+          Concat({"SELECT b.seq, b.{head_id}, b.lane FROM #blocks b WHERE b.destination = $1"
+                  " AND b.failures > 0 AND POSITION($2 IN {reason_line}) > 0 AND ",
+                  OfBlockedRow(Concat({"CASE WHEN o.operation = 'message' AND ", kSealOfRow,
+                                       " IS NULL THEN 1 END"})),
+                  " = 1"}),
+          {destination, text});
+    case Selection::Kind::kOfKey:
+      break;
+  }
+  // The newest first, so that the lane stays blocked by its first message until the end.
+  auto rows = Rows(of_queue + "$1 AND o.msg_key = $2 ORDER BY o.seq DESC", {destination, text});
+  if (!rows.ok() || !rows->empty()) return rows;
+  return Rows(Concat({of_queue, runner_.dialect().parked_queue("$1", "$2"),
+                      " AND o.msg_key = $2 ORDER BY o.seq DESC"}),
+              {destination, text});
 }
 
 }  // namespace assent::outbox

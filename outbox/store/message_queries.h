@@ -1,4 +1,4 @@
-// The queries of Store that read messages. None takes a lock.
+// The queries of Store for operators. None takes a lock.
 #pragma once
 
 #include <optional>
@@ -10,25 +10,27 @@
 
 namespace assent::outbox {
 
-// The condition that the row of the block `b` still exists. A block without its row has no effect.
-inline constexpr std::string_view kBlockHasRow =
-    "(SELECT r.id FROM #outbox r WHERE r.destination = b.destination AND r.seq = b.seq) = b.id";
-
 class MessageQueries {
  public:
   explicit MessageQueries(SqlRunner& runner) : runner_(runner) {}
 
-  Result<std::vector<Message>> Read(const std::string& destination, size_t limit, bool retries);
   Result<std::vector<Backlog>> Survey();
-  Result<std::vector<Listed>> List(const std::string& destination, bool blocked, size_t limit);
+  Result<std::vector<Listed>> List(const std::string& destination, Listing listing, size_t limit);
   Result<std::optional<Listed>> Find(const std::string& destination, int64_t seq);
+  // One batch. Dead letters are in their own queue.
+  Result<std::vector<LaneRow>> Select(const std::string& destination, const Selection& selection);
 
  private:
-  // Sets the payloads of the messages at the positions `large`.
-  Status FetchPayloads(const std::string& destination, const std::vector<size_t>& large,
-                       std::vector<Message>& messages);
   Result<std::vector<std::string>> DestinationNames();
   Result<Backlog> BacklogOf(const std::string& destination);
+  // In `condition`, $1 is the destination.
+  Result<std::vector<Listed>> ListQueue(const std::string& destination, const std::string& queue,
+                                        const std::string& condition, size_t limit,
+                                        bool payloads = false);
+  Result<std::vector<LaneRow>> Rows(const std::string& sql, const Values& parameters);
+  // Of the block `b`.
+  std::string QueueOfBlock() const;
+  std::string OfBlockedRow(std::string_view expression) const;
 
   SqlRunner& runner_;
 };

@@ -16,19 +16,31 @@ std::string OnDuplicateKey(std::string_view /*key*/, const std::vector<std::stri
 }
 
 // With literals, the forced index is read only at these numbers.
-std::string DeleteDirectly(std::string_view destination, const std::vector<RowId>& rows) {
+std::string DeleteDirectly(std::string_view destination, const std::vector<LaneRow>& rows) {
   std::string numbers;
   std::string pairs;
-  for (const RowId& row : rows) {
+  for (const auto& [row, lane] : rows) {
     const std::string_view comma = numbers.empty() ? "" : ",";
     const std::string number = std::to_string(row.seq);
     numbers += Concat({comma, number});
     pairs += Concat({comma, "(", number, ",X'", adapters::Hex(row.id), "')"});
   }
-  const std::string of_destination = Concat({"destination = X'", adapters::Hex(destination), "'"});
   return Concat({"DELETE o FROM #outbox o FORCE INDEX (PRIMARY) WHERE seq IN (", numbers,
-                 ") AND (seq, id) IN (", pairs, ") AND ", of_destination,
-                 " AND NOT EXISTS (SELECT 1 FROM #blocks b WHERE b.", of_destination, ")"});
+                 ") AND (seq, id) IN (", pairs, ") AND SUBSTRING_INDEX(destination, '/', 1) = X'",
+                 adapters::Hex(destination), "'"});
+}
+
+std::string MysqlParkedQueue(std::string_view destination, std::string_view lane) {
+  return Concat(
+      {"CAST(CONCAT(", destination, ", '/', LEFT(SHA2(", lane, ", 256), 31)) AS BINARY)"});
+}
+
+// The LIMIT prevents the derived table from being merged.
+std::string MysqlUpdateRows(std::string_view assignments) {
+  return Concat(
+      {"UPDATE (SELECT r.seq FROM {listed_rows} LIMIT 4294967295 FOR UPDATE) c"
+       " STRAIGHT_JOIN #outbox o FORCE INDEX (PRIMARY) ON o.seq = c.seq SET ",
+       assignments});
 }
 
 }  // namespace
@@ -41,6 +53,7 @@ const Dialect& MysqlDialect() {
                      "(TIMESTAMPDIFF(MICROSECOND, '1970-01-01', UTC_TIMESTAMP(3)) DIV 1000)"},
                     {"by_destination", "FORCE INDEX (by_destination)"},
                     {"lane", "COALESCE(o.msg_key, o.id)"},
+                    {"reason_line", "SUBSTRING_INDEX(b.reason, X'0A', 1)"},
                     // InnoDB loads every column that a query names, even if CASE then discards it.
                     {"payload",
                      "COALESCE(o.short_payload,"
@@ -50,7 +63,8 @@ const Dialect& MysqlDialect() {
                      "(SELECT seq, id FROM JSON_TABLE($2, '$[*]'"
                      " COLUMNS (seq BIGINT PATH '$.seq', id VARCHAR(64) PATH '$.id')) listed) j"
                      " STRAIGHT_JOIN #outbox r FORCE INDEX (PRIMARY) ON r.seq = j.seq"
-                     " WHERE r.id = CAST(j.id AS BINARY) AND r.destination = $1"}},
+                     " WHERE r.id = CAST(j.id AS BINARY)"
+                     " AND SUBSTRING_INDEX(r.destination, '/', 1) = $1"}},
       .on_conflict = OnDuplicateKey,
       .set_up = "",
       // Lock names are server-wide, and MySQL limits them to 64 characters.
@@ -66,15 +80,19 @@ const Dialect& MysqlDialect() {
       .flush_log =
           "INSERT INTO #keys VALUES ('', $1, {now})"
           " ON DUPLICATE KEY UPDATE used_ms = GREATEST(used_ms + 1, {now})",
+      .parked_queue = MysqlParkedQueue,
       .delete_directly = DeleteDirectly,
-      .select_payloads = "SELECT r.id, COALESCE(r.short_payload, r.payload) FROM {listed_rows}",
-      // The LIMIT prevents the derived table from being merged.
+      .update_rows = MysqlUpdateRows,
+      .select_payloads = "SELECT r.seq, COALESCE(r.short_payload, r.payload) FROM {listed_rows}",
       .delete_rows =
-          "DELETE o, b FROM (SELECT r.seq FROM {listed_rows} LIMIT 4294967295"
+          "DELETE o FROM (SELECT r.seq FROM {listed_rows} LIMIT 4294967295"
+          " FOR UPDATE SKIP LOCKED) c"
+          " STRAIGHT_JOIN #outbox o FORCE INDEX (PRIMARY) ON o.seq = c.seq",
+      .cancel_rows =
+          "UPDATE (SELECT r.seq FROM {listed_rows} AND r.operation = 'open' LIMIT 4294967295"
           " FOR UPDATE SKIP LOCKED) c"
           " STRAIGHT_JOIN #outbox o FORCE INDEX (PRIMARY) ON o.seq = c.seq"
-          " LEFT JOIN #blocks b FORCE INDEX (PRIMARY)"
-          " ON b.destination = o.destination AND b.lane = {lane} AND b.id = o.id",
+          " SET o.operation = 'cancel'",
       .delete_seals =
           "DELETE s FROM JSON_TABLE($1, '$[*]' COLUMNS (token VARCHAR(64) PATH '$')) j"
           " STRAIGHT_JOIN #seals s FORCE INDEX (PRIMARY) ON s.token = CAST(j.token AS BINARY)",

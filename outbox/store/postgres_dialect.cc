@@ -14,9 +14,42 @@ std::string OnConflictDoUpdate(std::string_view key, const std::vector<std::stri
   return Concat({" ON CONFLICT (", key, ") DO UPDATE SET ", assignments});
 }
 
+std::string PostgresParkedQueue(std::string_view destination, std::string_view lane) {
+  return Concat({"(", destination, " || '/' || left(encode(sha256(", lane, "), 'hex'), 31))"});
+}
+
+// A column of the row that the list's entry `j` names.
+std::string OfListedRow(std::string_view column, std::string_view locking) {
+  const auto in = [&](std::string_view queue) {
+    return Concat({"(SELECT ", column, " FROM #outbox r WHERE r.destination = ", queue,
+                   " AND r.seq = j.seq AND r.id = j.id", locking, ")"});
+  };
+  return Concat(
+      {"COALESCE(", in("$1"), ", ", in(PostgresParkedQueue("$1", "decode(j.lane, 'hex')")), ")"});
+}
+
+constexpr std::string_view kOfRowList =
+    " FROM json_to_recordset($2) j(seq int8, id text, lane text)";
+
+std::string WhereListed(std::string_view locking) {
+  return Concat(
+      {" WHERE ctid = ANY(ARRAY(SELECT ", OfListedRow("ctid", locking), kOfRowList, "))"});
+}
+
+std::string PostgresUpdateRows(std::string_view assignments) {
+  return Concat({"UPDATE #outbox o SET ", assignments, WhereListed(" FOR UPDATE")});
+}
+
 }  // namespace
 
 const Dialect& PostgresDialect() {
+  static const std::string select_payloads =
+      Concat({"SELECT j.seq, ", OfListedRow("payload", ""), kOfRowList});
+  static const std::string delete_rows =
+      "DELETE FROM #outbox" + WhereListed(" FOR UPDATE SKIP LOCKED");
+  static const std::string cancel_rows = "UPDATE #outbox SET operation = 'cancel'" +
+                                         WhereListed(" FOR UPDATE SKIP LOCKED") +
+                                         " AND operation || '' = 'open'";
   static const Dialect dialect{
       .table_prefix = "assent_messages.",
       .numbers_parameters = true,
@@ -24,6 +57,9 @@ const Dialect& PostgresDialect() {
                      "(SELECT floor(date_part('epoch', statement_timestamp()) * 1000)::int8)"},
                     {"by_destination", ""},
                     {"lane", "COALESCE(o.msg_key, convert_to(o.id, 'UTF8'))"},
+                    {"reason_line",
+                     "substring(b.reason FOR position(decode('0a', 'hex') IN b.reason || "
+                     "decode('0a', 'hex')) - 1)"},
                     {"payload", "o.payload"}},
       .on_conflict = OnConflictDoUpdate,
       // The cost of a disabled plan would trigger JIT compilation.
@@ -37,19 +73,12 @@ const Dialect& PostgresDialect() {
           " WHERE name = 'idle_session_timeout'",
       .returning_seq = " RETURNING seq",
       .select_seq = "",
+      .parked_queue = PostgresParkedQueue,
       .delete_directly = nullptr,
-      .select_payloads =
-          "SELECT j.id, (SELECT payload FROM #outbox o"
-          " WHERE o.destination = $1 AND o.seq = j.seq AND o.id = j.id)"
-          " FROM json_to_recordset($2) j(seq int8, id text)",
-      .delete_rows =
-          "WITH deleted AS (DELETE FROM #outbox o WHERE ctid = ANY(ARRAY(SELECT (SELECT ctid"
-          " FROM #outbox r WHERE r.destination = $1 AND r.seq = j.seq AND r.id = j.id"
-          " FOR UPDATE SKIP LOCKED) FROM json_to_recordset($2) j(seq int8, id text)))"
-          " RETURNING id, {lane} AS lane)"
-          " DELETE FROM #blocks WHERE ctid = ANY(ARRAY(SELECT (SELECT ctid FROM #blocks b"
-          " WHERE b.destination = $1 AND b.lane = d.lane AND b.id = d.id) FROM deleted d"
-          " WHERE EXISTS (SELECT FROM #blocks WHERE destination = $1)))",
+      .update_rows = PostgresUpdateRows,
+      .select_payloads = select_payloads,
+      .delete_rows = delete_rows,
+      .cancel_rows = cancel_rows,
       .delete_seals =
           "DELETE FROM #seals WHERE token = ANY(ARRAY(SELECT json_array_elements_text($1)))",
       .prune_keys =

@@ -13,6 +13,12 @@ struct Paragraph {
   std::string statement;  // Without its semicolon.
 };
 
+constexpr std::string_view kPostgresPublishers =
+    "FUNCTION public.assent_publish(text, text, text, text), "
+    "public.assent_publish(text, text, bytea, text), "
+    "public.assent_publish_message(text, text, text, text, text, text, text, boolean), "
+    "public.assent_publish_message(text, text, bytea, text, text, text, text, boolean)";
+
 bool IsPostgres(std::string_view kind) { return kind == "postgresql"; }
 
 std::string SourceOf(std::string_view kind, Part part) {
@@ -51,9 +57,7 @@ std::vector<std::string> PostgresGrants(Part part, const std::string& to) {
       "assent_messages.pauses, assent_messages.outbox, assent_messages.keys, "
       "assent_messages.seals, assent_messages.blocks" +
           to,
-      "GRANT EXECUTE ON FUNCTION public.assent_publish(text, text, text, text), "
-      "public.assent_publish(text, text, bytea, text)" +
-          to};
+      Concat({"GRANT EXECUTE ON ", kPostgresPublishers, to})};
 }
 
 // `user` is a name, which stands for name@%, or name@host as CURRENT_USER() returns it.
@@ -73,6 +77,7 @@ std::vector<std::string> MysqlGrants(Part part, const std::string& to) {
     grants.push_back(Concat({"GRANT SELECT, INSERT, UPDATE, DELETE ON assent_", table, to}));
   }
   grants.push_back("GRANT EXECUTE ON PROCEDURE assent_publish" + to);
+  grants.push_back("GRANT EXECUTE ON PROCEDURE assent_publish_message" + to);
   // Last, because it makes the outbox visible to the agent.
   grants.push_back("GRANT EXECUTE ON PROCEDURE assent_seal" + to);
   return grants;
@@ -117,13 +122,11 @@ std::string ScriptWithRoles(std::string_view kind, Part part,
                            : "PROCEDURE assent_step",
           roles.app);
   } else if (IsPostgres(kind)) {
-    allow(
-        "FUNCTION public.assent_publish(text, text, text, text), "
-        "public.assent_publish(text, text, bytea, text)",
-        roles.publisher);
+    allow(kPostgresPublishers, roles.publisher);
   } else {
     allow("PROCEDURE assent_seal", roles.app);
     allow("PROCEDURE assent_publish", roles.publisher);
+    allow("PROCEDURE assent_publish_message", roles.publisher);
   }
   for (const std::string& grant :
        (IsPostgres(kind) ? PostgresGrants : MysqlGrants)(part, " TO " + roles.agent))

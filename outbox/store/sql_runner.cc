@@ -4,6 +4,7 @@
 #include <charconv>
 #include <cstdio>
 
+#include "adapters/common/xid.h"
 #include "base/check.h"
 #include "base/concat.h"
 
@@ -50,6 +51,10 @@ void SqlRunner::Expand(std::string_view sql, const Values& parameters,
         into.sql += std::to_string(kBatchRows);
         continue;
       }
+      if (name == "head_id") {
+        into.sql += upgraded_.value_or(true) ? "head_id" : "id";
+        continue;
+      }
       const auto fragment = std::ranges::find_if(
           dialect_.fragments, [name](const auto& candidate) { return candidate.first == name; });
       ASSENT_CHECK(fragment != dialect_.fragments.end());
@@ -82,6 +87,9 @@ Result<adapters::ResultSet> SqlRunner::Run(std::string_view what, std::string_vi
     }
     set_up_ = true;
   }
+  if (sql.find("{head_id}") != sql.npos) {
+    if (const Result<bool> known = Upgraded(); !known.ok()) return known.status();
+  }
   const adapters::Statement statement = Translate(sql, parameters);
   auto answer = session_->Run(statement.sql, statement.parameters);
   if (const auto* error = std::get_if<adapters::WorkError>(&answer)) {
@@ -104,6 +112,19 @@ Result<int64_t> SqlRunner::Change(std::string_view what, std::string_view sql,
   return static_cast<int64_t>(result->rows_affected);
 }
 
+Result<bool> SqlRunner::HasColumn(std::string_view table, std::string_view column) {
+  const auto empty = Run("reading the outbox", Concat({"SELECT * FROM ", table, " LIMIT 0"}), {});
+  if (!empty.ok()) return empty.status();
+  return std::ranges::count(empty->columns, column, &adapters::Column::name) > 0;
+}
+
+Result<bool> SqlRunner::Upgraded() {
+  if (upgraded_) return *upgraded_;
+  Result<bool> renamed = HasColumn("#blocks", "head_id");
+  if (renamed.ok()) upgraded_ = *renamed;
+  return renamed;
+}
+
 std::string TakeString(adapters::Value& value) {
   if (auto* text = std::get_if<std::string>(&value)) return std::move(*text);
   if (auto* bytes = std::get_if<adapters::Bytes>(&value)) return std::move(bytes->value);
@@ -121,13 +142,22 @@ int64_t IntegerOf(const adapters::Value& value) {
   return number;
 }
 
-std::string RowList(const std::vector<RowId>& rows) {
+std::string RowList(const std::vector<LaneRow>& rows) {
   std::string list;
-  for (const RowId& row : rows) {
+  for (const auto& [row, lane] : rows) {
     list += Concat({list.empty() ? "" : ",", "{\"seq\":", std::to_string(row.seq),
-                    ",\"id\":", JsonString(row.id), "}"});
+                    ",\"id\":", JsonString(row.id), ",\"lane\":\"", adapters::Hex(lane), "\"}"});
   }
   return Concat({"[", list, "]"});
+}
+
+std::string BindLanes(const std::vector<std::string>& lanes, Values& parameters) {
+  std::string list;
+  for (const std::string& lane : lanes) {
+    parameters.emplace_back(adapters::Bytes{lane});
+    list += Concat({list.empty() ? "$" : ", $", std::to_string(parameters.size())});
+  }
+  return Concat({"(", list, ")"});
 }
 
 std::string StringList(const std::vector<std::string>& strings) {

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -31,6 +32,10 @@ class SqlRunner {
   // Returns the number of rows that the statement has matched.
   Result<int64_t> Change(std::string_view what, std::string_view sql,
                          const Values& parameters = {});
+  Result<bool> HasColumn(std::string_view table, std::string_view column);
+  // Whether the tables are too new for a relay of 0.4.0. After an upgrade, the statements of an
+  // earlier session fail.
+  Result<bool> Upgraded();
 
  private:
   Result<adapters::ResultSet> Run(std::string_view what, std::string_view sql,
@@ -40,6 +45,7 @@ class SqlRunner {
   const Dialect& dialect_;
   const std::unique_ptr<adapters::SqlSession> session_;
   bool set_up_ = false;
+  std::optional<bool> upgraded_;
 };
 
 // Text or bytes; empty for NULL.
@@ -51,7 +57,10 @@ inline bool IsNull(const adapters::Value& value) {
 }
 
 // A list is one JSON parameter, so that the SQL does not depend on its length.
-std::string RowList(const std::vector<RowId>& rows);  // [{"seq": 1, "id": "..."}]
+std::string RowList(const std::vector<LaneRow>& rows);  // [{"seq": 1, "id": "...", "lane": HEX}]
 std::string StringList(const std::vector<std::string>& strings);
+
+// Adds the lanes to `parameters`, and returns their placeholders in parentheses.
+std::string BindLanes(const std::vector<std::string>& lanes, Values& parameters);
 
 }  // namespace assent::outbox

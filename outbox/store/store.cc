@@ -2,22 +2,22 @@
 #include "outbox/store/store.h"
 
 #include <algorithm>
-#include <map>
+#include <cctype>
 
 #include "base/concat.h"
 #include "base/mutant.h"
 #include "base/random.h"
-#include "base/utf8_prefix.h"
+#include "outbox/store/lane_reader.h"
+#include "outbox/store/message_changes.h"
+#include "outbox/store/message_columns.h"
 #include "outbox/store/message_queries.h"
+#include "outbox/store/queues.h"
 #include "outbox/store/sql_runner.h"
 
 namespace assent::outbox {
 namespace {
 
 constexpr size_t kStoredNameBytesMax = 64;
-constexpr size_t kStoredReasonBytesMax = 1024;
-// Fewer rows gain too little from Dialect::delete_directly.
-constexpr size_t kDirectRowsMin = 100;
 // Any unlocked key row could be deleted, but updating one is cheaper than inserting it again.
 constexpr Milliseconds kKeyRowRetention = std::chrono::minutes(1);
 
@@ -29,6 +29,21 @@ Status CheckStoredName(std::string_view what, const std::string& name) {
 
 adapters::Value MillisecondsValue(Milliseconds time) { return static_cast<int64_t>(time.count()); }
 
+// The regular expression for assent_publish_message, in the syntax that all databases share.
+std::string RoutesExpression(const std::vector<std::string>& routes) {
+  std::string choices;
+  for (const std::string& route : routes) {
+    const bool is_prefix = route.ends_with('*');
+    choices += choices.empty() ? "" : "|";
+    for (const unsigned char c : route.substr(0, route.size() - (is_prefix ? 1 : 0))) {
+      if (c < 0x80 && std::ispunct(c) != 0) choices += '\\';
+      choices += static_cast<char>(c);
+    }
+    choices += is_prefix ? "" : "$";
+  }
+  return choices.empty() ? "^$" : Concat({"^(", choices, ")"});
+}
+
 class SqlStore final : public Store {
  public:
   SqlStore(const Dialect& dialect, std::unique_ptr<adapters::SqlSession> session)
@@ -39,21 +54,28 @@ class SqlStore final : public Store {
   Status Register(const Registration& destination) override {
     if (Status valid = CheckStoredName("destination", destination.name); !valid.ok()) return valid;
     constexpr std::string_view kWhat = "registering a destination";
-    const Values values = {destination.name, int64_t{destination.message_bytes_max},
-                           destination.service};
+    const Result<bool> current = IsCurrent();
+    if (!current.ok()) return current.status();
+    Values values = {destination.name, int64_t{destination.message_bytes_max}, destination.service};
+    std::vector<std::string_view> columns = {"message_bytes_max", "service"};
+    if (*current) {
+      values.insert(values.end(), {destination.kind, RoutesExpression(destination.routes)});
+      columns.insert(columns.end(), {"kind", "routes"});
+    }
+    std::string same = "SELECT 1 FROM #destinations WHERE name = $1";
+    std::string insert = "INSERT INTO #destinations VALUES ($1";
+    for (size_t i = 0; i < columns.size(); ++i) {
+      same += Concat({" AND ", columns[i], " = $", std::to_string(i + 2)});
+      insert += ", $" + std::to_string(i + 2);
+    }
     // In InnoDB, even an update that changes nothing waits for serializable publishers.
-    const auto same = runner_.Query(
-        kWhat,
-        "SELECT 1 FROM #destinations WHERE name = $1 AND message_bytes_max = $2 AND service = $3",
-        values);
-    if (!same.ok() || !same->empty()) return same.status();
-    return runner_
-        .Change(kWhat,
-                "INSERT INTO #destinations VALUES ($1, $2, $3)" +
-                    dialect_.on_conflict("name", {"message_bytes_max", "service"}),
-                values)
+    const auto found = runner_.Query(kWhat, same, values);
+    if (!found.ok() || !found->empty()) return found.status();
+    return runner_.Change(kWhat, insert + ")" + dialect_.on_conflict("name", columns), values)
         .status();
   }
+
+  Result<bool> IsCurrent() override { return runner_.HasColumn("#destinations", "kind"); }
 
   Result<bool> Claim(const std::string& name) override {
     constexpr std::string_view kWhat = "taking the relay's lock";
@@ -65,36 +87,19 @@ class SqlStore final : public Store {
     return true;
   }
 
-  Result<std::vector<Message>> Read(const std::string& destination, size_t limit,
-                                    bool retries) override {
-    auto messages = queries_.Read(destination, limit, retries);
-    if (!messages.ok() || messages->empty()) return messages;
+  Result<Page> Read(const std::string& destination, const ReadRequest& request) override {
+    auto page = LaneReader(runner_, destination, request).Read();
+    if (!page.ok() || page->rows.empty()) return page;
     if (Status durable = MakeReadsDurable(destination); !durable.ok()) return durable;
-    return messages;
+    return page;
   }
 
-  Status Delete(const std::string& destination, const std::vector<RowId>& rows) override {
-    if (rows.empty()) return Ok();
-    constexpr std::string_view kWhat = "deleting messages";
-    if (dialect_.delete_directly != nullptr && rows.size() >= kDirectRowsMin &&
-        rows.size() <= kBatchRows) {
-      // After any other result, such as a lock timeout, the general statement decides.
-      const auto deleted = runner_.Change(kWhat, dialect_.delete_directly(destination, rows));
-      if (deleted.ok() && *deleted == std::ssize(rows)) return Ok();
+  Status Settle(const std::string& destination, const Settlement& settlement) override {
+    Status status = changes_.Delete(destination, settlement.delivered).status();
+    for (const Block& dead : settlement.dead) {
+      if (status.ok()) status = changes_.MakeDeadLetter(destination, dead);
     }
-    return runner_.Change(kWhat, dialect_.delete_rows, {destination, RowList(rows)}).status();
-  }
-
-  Status AddBlocks(const std::string& destination, const std::vector<Block>& blocks) override {
-    // PostgreSQL refuses to upsert a row twice, and a fixed order prevents deadlocks.
-    std::map<std::string_view, const Block*> by_lane;
-    for (const Block& block : blocks) by_lane[block.lane] = &block;
-    std::vector<const Block*> batch;
-    for (auto next = by_lane.begin(); next != by_lane.end(); batch.clear()) {
-      while (next != by_lane.end() && batch.size() < kBatchRows) batch.push_back(next++->second);
-      if (Status added = InsertBlocks(destination, batch); !added.ok()) return added;
-    }
-    return Ok();
+    return status.ok() ? changes_.AddBlocks(destination, settlement.blocks) : status;
   }
 
   Result<std::vector<Seal>> ListSeals(const std::string& after_token, size_t limit) override {
@@ -117,9 +122,7 @@ class SqlStore final : public Store {
     const auto keys =
         runner_.Change("pruning keys", dialect_.prune_keys, {MillisecondsValue(kKeyRowRetention)});
     if (!keys.ok()) return keys.status();
-    const auto more_blocks = PruneBlocks();
-    if (!more_blocks.ok()) return more_blocks.status();
-    return *keys == kBatchRows || *more_blocks;
+    return *keys == kBatchRows;
   }
 
   Result<bool> PruneInbox(Milliseconds retention) override {
@@ -168,17 +171,60 @@ class SqlStore final : public Store {
         .status();
   }
 
+  Result<std::vector<RowId>> CancelNow(const std::string& service,
+                                       const std::vector<RowId>& rows) override {
+    constexpr std::string_view kWhat = "cancelling tries";
+    std::vector<LaneRow> listed;
+    std::string numbers;
+    for (const RowId& row : rows) {
+      listed.push_back({row});
+      numbers += (numbers.empty() ? "" : ", ") + std::to_string(row.seq);
+    }
+    const auto changed = runner_.Change(kWhat, dialect_.cancel_rows, {service, RowList(listed)});
+    if (!changed.ok()) return changed.status();
+    auto left = runner_.Query(
+        kWhat,
+        Concat({"SELECT o.seq, o.id", kFromQueue, "$1 AND o.seq IN (", numbers,
+                ") AND o.operation <> 'confirm' AND COALESCE(", OfBlock("failures"),
+                ", 0) = 0 AND (SELECT COUNT(*) FROM #pauses WHERE destination = $1) = 0"}),
+        {service});
+    if (!left.ok()) return left.status();
+    std::vector<RowId> pending;
+    for (Values& row : *left) pending.push_back({IntegerOf(row[0]), TakeString(row[1])});
+    return pending;
+  }
+
   // ---- Operators ----
 
   Result<std::vector<Backlog>> Survey() override { return queries_.Survey(); }
 
-  Result<std::vector<Listed>> List(const std::string& destination, bool blocked,
+  Result<std::vector<Listed>> List(const std::string& destination, Listing listing,
                                    size_t limit) override {
-    return queries_.List(destination, blocked, limit);
+    return queries_.List(destination, listing, limit);
   }
 
   Result<std::optional<Listed>> Find(const std::string& destination, int64_t seq) override {
     return queries_.Find(destination, seq);
+  }
+
+  Result<bool> Discard(const std::string& destination, const Listed& row) override {
+    const auto deleted =
+        DiscardRows(destination, row.dead, {{row.message.row, row.message.lane()}});
+    if (!deleted.ok()) return deleted.status();
+    return *deleted > 0;
+  }
+
+  Result<int64_t> Discard(const std::string& destination, const Selection& selection) override {
+    const auto rows = queries_.Select(destination, selection);
+    if (!rows.ok()) return rows.status();
+    return DiscardRows(destination, selection.kind == Selection::Kind::kDead, *rows);
+  }
+
+  Result<int64_t> Replay(const std::string& destination, const std::optional<RowId>& row) override {
+    if (row) return changes_.Replay(destination, {{*row}});
+    const auto rows = queries_.Select(destination, {Selection::Kind::kDead});
+    if (!rows.ok()) return rows.status();
+    return changes_.Replay(destination, *rows);
   }
 
   Result<bool> SetPaused(const std::string& destination, bool paused) override {
@@ -237,44 +283,12 @@ class SqlStore final : public Store {
     return *shows_early_ ? runner_.Change(kWhat, dialect_.flush_log, {destination}).status() : Ok();
   }
 
-  Status InsertBlocks(const std::string& destination, const std::vector<const Block*>& blocks) {
-    Values values = {destination};
-    const auto bind = [&values](adapters::Value value) {
-      values.push_back(std::move(value));
-      return "$" + std::to_string(values.size());
-    };
-    std::string rows;
-    for (const Block* block : blocks) {
-      const std::string reason(Utf8Prefix(block->reason, kStoredReasonBytesMax));
-      rows +=
-          Concat({rows.empty() ? "" : ", ", "($1, ", bind(adapters::Bytes{block->lane}), ", ",
-                  bind(block->row.seq), ", ", bind(block->row.id), ", ",
-                  bind(int64_t{block->failures}), ", {now} + ",
-                  bind(MillisecondsValue(block->pause)), ", ", bind(adapters::Bytes{reason}), ")"});
-    }
-    return runner_
-        .Change("blocking keys",
-                "INSERT INTO #blocks VALUES " + rows +
-                    dialect_.on_conflict("destination, lane",
-                                         {"seq", "id", "failures", "until_ms", "reason"}),
-                values)
-        .status();
-  }
-
-  // A block outlives its row only if the row was deleted manually or before the block was added.
-  Result<bool> PruneBlocks() {
-    constexpr std::string_view kWhat = "pruning blocks";
-    constexpr size_t kBlocksAtOnce = 20;
-    const auto orphans = runner_.Query(
-        kWhat, Concat({"SELECT destination, lane, id FROM #blocks b WHERE (", kBlockHasRow,
-                       ") IS NOT TRUE LIMIT ", std::to_string(kBlocksAtOnce)}));
-    if (!orphans.ok()) return orphans.status();
-    for (const Values& orphan : *orphans) {
-      const auto deleted = runner_.Change(
-          kWhat, "DELETE FROM #blocks WHERE destination = $1 AND lane = $2 AND id = $3", orphan);
-      if (!deleted.ok()) return deleted.status();
-    }
-    return orphans->size() == kBlocksAtOnce;
+  Result<int64_t> DiscardRows(const std::string& destination, bool dead,
+                              const std::vector<LaneRow>& rows) {
+    auto deleted = changes_.Delete(dead ? DeadQueue(destination) : destination, rows);
+    if (!deleted.ok() || dead) return deleted;
+    if (Status ended = changes_.EndBlocks(destination, rows); !ended.ok()) return ended;
+    return deleted;
   }
 
   Result<int64_t> DeleteAndCountSeals(const std::vector<std::string>& tokens) {
@@ -285,6 +299,7 @@ class SqlStore final : public Store {
   const Dialect& dialect_;
   SqlRunner runner_;
   MessageQueries queries_{runner_};
+  MessageChanges changes_{runner_};
   std::optional<bool> shows_early_;
 };
 

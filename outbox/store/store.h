@@ -19,6 +19,8 @@ struct Registration {
   std::string name;
   uint32_t message_bytes_max = 0;
   bool service = false;  // It receives only tries, and assent_publish refuses it.
+  std::string kind{};
+  std::vector<std::string> routes{};  // As in DestinationSettings.
 };
 
 struct Seal {
@@ -35,15 +37,35 @@ struct Backlog {
   int64_t messages = 0;  // With undecided tries.
   Milliseconds oldest_age{0};
   int64_t blocked_keys = 0;
+  int64_t dead_letters = 0;
+  bool lacks_kind = false;  // The tables were upgraded after its registration.
 };
 
 // A row as an operator sees it.
 struct Listed {
-  std::string destination;
   Message message;  // Only Find sets its headers and payload.
   int64_t payload_bytes = 0;
   Milliseconds age{0};
-  std::string blocked_by;  // Block::reason, if this row blocks its lane.
+  bool dead = false;
+  std::string blocked_by{};  // Block::reason, if this row blocks its lane or is dead.
+  std::string response{};    // Block::response.
+};
+
+enum class Listing : uint8_t {
+  kUndelivered,
+  kStuck,  // Those that block a lane or have a seal.
+  kDead,
+};
+
+// The messages that a bulk command concerns. Confirms and cancels never belong to them.
+struct Selection {
+  enum class Kind : uint8_t {
+    kFailing,  // The first of each blocked lane, if it has no seal and its reason contains `text`.
+    kOfKey,    // All undelivered ones with the key `text`.
+    kDead,
+  };
+  Kind kind = Kind::kFailing;
+  std::string text{};
 };
 
 // The statements of a service's branch. Each of the first two changes exactly one row, or none if
@@ -66,23 +88,16 @@ class Store {
   virtual Status Register(const Registration& destination) = 0;
   // Takes a lock of this database that lasts as long as the session. False: another has it.
   virtual Result<bool> Claim(const std::string& name) = 0;
-  // The oldest rows in the order of their numbers, as of one instant, without open tries and
-  // blocked lanes. Empty while the destination is paused. The result is a prefix of the first
-  // `limit` rows, whose payloads total a few MiB at most. Without `retries`, a block that has
-  // expired still excludes its lane.
-  virtual Result<std::vector<Message>> Read(const std::string& destination, size_t limit,
-                                            bool retries) = 0;
-  Result<std::vector<Message>> Read(const std::string& destination, size_t limit) {
-    return Read(destination, limit, /*retries=*/true);
-  }
-  // Deletes delivered rows, and the blocks that they have caused.
-  virtual Status Delete(const std::string& destination, const std::vector<RowId>& rows) = 0;
-  // Replaces any earlier block of the same lane.
-  virtual Status AddBlocks(const std::string& destination, const std::vector<Block>& blocks) = 0;
+  // The oldest rows of the lanes without a block, except open tries, and the first rows of some
+  // lanes whose block has expired. Their payloads total a few MiB at most. Empty while the
+  // destination is paused. Only the session with the destination's claim may call it.
+  virtual Result<Page> Read(const std::string& destination, const ReadRequest& request) = 0;
+  // A delivered row that is locked stays, and is delivered again.
+  virtual Status Settle(const std::string& destination, const Settlement& settlement) = 0;
   // In the order of their tokens.
   virtual Result<std::vector<Seal>> ListSeals(const std::string& after_token, size_t limit) = 0;
   virtual Status DeleteSeals(const std::vector<std::string>& tokens) = 0;
-  // Deletes one batch of unneeded key rows and blocks. Returns whether there may be more.
+  // Deletes one batch of unneeded key rows. Returns whether there may be more.
   virtual Result<bool> PruneOutbox() = 0;
   // The same for inbox rows older than `retention`, except for unfinished tries.
   virtual Result<bool> PruneInbox(Milliseconds retention) = 0;
@@ -95,15 +110,28 @@ class Store {
   virtual TryStatements StatementsOfTry(const RowId& row, const std::string& gtrid) const = 0;
   // Durably changes up to 500 unlocked `open` rows that are at least this old to `cancel`.
   virtual Status CancelTries(const std::string& service, Milliseconds age) = 0;
+  // Does the same with these rows, whatever their age. Returns those that are still open or
+  // undelivered, unless they have failed or the service is paused.
+  virtual Result<std::vector<RowId>> CancelNow(const std::string& service,
+                                               const std::vector<RowId>& rows) = 0;
 
   // ---- Operators ----
 
   // Every destination that is registered or has rows, by name.
   virtual Result<std::vector<Backlog>> Survey() = 0;
-  // The oldest rows; with `blocked`, only those that block a lane or have a seal.
-  virtual Result<std::vector<Listed>> List(const std::string& destination, bool blocked,
+  // The oldest rows.
+  virtual Result<std::vector<Listed>> List(const std::string& destination, Listing listing,
                                            size_t limit) = 0;
   virtual Result<std::optional<Listed>> Find(const std::string& destination, int64_t seq) = 0;
+  // False: the row is locked, or has moved.
+  virtual Result<bool> Discard(const std::string& destination, const Listed& row) = 0;
+  // This and Replay change one batch, and return its size; 0 if nothing is left.
+  virtual Result<int64_t> Discard(const std::string& destination, const Selection& selection) = 0;
+  // Returns the oldest dead letters, or only this one, to the main queue.
+  virtual Result<int64_t> Replay(const std::string& destination,
+                                 const std::optional<RowId>& row) = 0;
+  // Whether the tables have the columns of this version.
+  virtual Result<bool> IsCurrent() = 0;
   // False: no such destination is registered.
   virtual Result<bool> SetPaused(const std::string& destination, bool paused) = 0;
   // Lets all blocks of the destination expire now. Returns their number.

@@ -3,6 +3,7 @@
 #include <string>
 
 #include "base/utf8_prefix.h"
+#include "base/visible.h"
 #include "coordinator/server/wire/fields.h"
 
 namespace assent::coordinator {
@@ -13,6 +14,7 @@ using ManageOutbox = v1::ManageOutboxRequest;
 constexpr uint32_t kOutboxListDefault = 50;
 constexpr uint32_t kOutboxListMax = 500;
 constexpr size_t kOutboxNameBytesMax = 64;
+constexpr size_t kOutboxMatchBytesMax = 255;
 
 Status CheckOutboxName(const std::string& field, const std::string& value) {
   if (!value.empty() && value.size() <= kOutboxNameBytesMax) return Ok();
@@ -30,8 +32,10 @@ Result<ManageOutbox> CheckedOutboxAction(const ManageOutbox& request, std::strin
   ManageOutbox checked;
   checked.set_action(action);
   *description = ManageOutbox::Action_Name(action);
-  if (action == ManageOutbox::INSTALL_OUTBOX || action == ManageOutbox::INSTALL_INBOX)
+  if (action == ManageOutbox::INSTALL_OUTBOX || action == ManageOutbox::INSTALL_INBOX ||
+      action == ManageOutbox::UPGRADE_OUTBOX) {
     return checked;
+  }
   if (action == ManageOutbox::RELEASE) {
     const Result<Gtrid> gtrid = ParseGtrid(request.gtrid());
     if (!gtrid.ok()) return gtrid.status();
@@ -43,7 +47,18 @@ Result<ManageOutbox> CheckedOutboxAction(const ManageOutbox& request, std::strin
     return named;
   checked.set_destination(request.destination());
   *description += " " + request.destination();
-  if (action != ManageOutbox::SHOW && action != ManageOutbox::DISCARD) return checked;
+  if (action == ManageOutbox::DISCARD_FAILING || action == ManageOutbox::DISCARD_KEY) {
+    if (request.match().size() > kOutboxMatchBytesMax) {
+      return InvalidArgument("match has " + std::to_string(request.match().size()) +
+                             " bytes: pass at most " + std::to_string(kOutboxMatchBytesMax));
+    }
+    checked.set_match(request.match());
+    *description += " '" + Visible(request.match()) + "'";
+    return checked;
+  }
+  const bool replays_one = action == ManageOutbox::REPLAY && !request.id().empty();
+  if (action != ManageOutbox::SHOW && action != ManageOutbox::DISCARD && !replays_one)
+    return checked;
   if (Status named = CheckOutboxName("id", request.id()); !named.ok()) return named;
   checked.set_id(request.id());
   checked.set_payload(request.payload());
@@ -66,6 +81,7 @@ Result<ListOutboxCall> FromProto(const v1::ListOutboxRequest& request) {
   v1::ListOutboxRequest checked;
   checked.set_destination(request.destination());
   checked.set_blocked(request.blocked());
+  checked.set_dead(request.dead());
   checked.set_limit(request.limit() == 0 ? kOutboxListDefault : request.limit());
   return ListOutboxCall{request.resource(), checked.SerializeAsString()};
 }

@@ -1,7 +1,9 @@
 CREATE TABLE IF NOT EXISTS assent_destinations (
   name VARBINARY(64) PRIMARY KEY,
   message_bytes_max BIGINT NOT NULL,
-  service BOOLEAN NOT NULL
+  service BOOLEAN NOT NULL,
+  kind VARBINARY(16),
+  routes BLOB -- A regular expression.
 ) ENGINE=InnoDB;
 
 -- A separate table, because a serializable publisher locks the row of its destination.
@@ -41,12 +43,12 @@ CREATE TABLE IF NOT EXISTS assent_seals (
   gtrid BLOB NOT NULL
 ) ENGINE=InnoDB;
 
--- The relay skips a lane until this time, provided that the row (seq, id) still exists.
+-- The relay skips a lane until this time, because of the row (seq, head_id).
 CREATE TABLE IF NOT EXISTS assent_blocks (
   destination VARBINARY(64),
   lane VARBINARY(255),
   seq BIGINT NOT NULL,
-  id VARBINARY(36) NOT NULL,
+  head_id VARBINARY(36) NOT NULL,
   failures BIGINT NOT NULL,
   until_ms BIGINT NOT NULL,
   reason VARBINARY(1024) NOT NULL,
@@ -54,7 +56,7 @@ CREATE TABLE IF NOT EXISTS assent_blocks (
 ) ENGINE=InnoDB;
 
 -- Validates a JSON object of headers, and converts it to lines.
-CREATE PROCEDURE /*M! IF NOT EXISTS */ /*!80029 IF NOT EXISTS */ assent_header_lines(
+CREATE PROCEDURE /*M! IF NOT EXISTS */ /*!80029 IF NOT EXISTS */ assent_parse_headers(
   IN header_json LONGBLOB, OUT header_lines BLOB)
 BEGIN
   DECLARE parsed, members, contents, name, content TEXT CHARACTER SET utf8mb4 COLLATE utf8mb4_bin;
@@ -76,10 +78,10 @@ BEGIN
   END IF;
   WHILE problem IS NULL AND i < JSON_LENGTH(members) DO
     SET name = JSON_UNQUOTE(JSON_EXTRACT(members, CONCAT('$[', i, ']')));
-    IF name IS NULL OR LENGTH(name) NOT BETWEEN 1 AND 64 OR name REGEXP '[^A-Za-z0-9-]' THEN
+    IF name IS NULL OR LENGTH(name) NOT BETWEEN 1 AND 64 OR name REGEXP '[^A-Za-z0-9_.-]' THEN
       CALL assent_excerpt(name, problem);
       SET problem = CONCAT('invalid header name ', problem,
-        '; use 1 to 64 letters, digits or hyphens');
+        '; use 1 to 64 letters, digits or any of - _ .');
     ELSEIF LOWER(name) REGEXP '^(webhook-|assent-)' OR LOWER(name) IN
         ('host', 'content-length', 'transfer-encoding', 'connection', 'expect', 'authorization') THEN
       SET problem = CONCAT('the header name "', name, '" is reserved; use another');
@@ -100,29 +102,78 @@ BEGIN
   END IF;
 END;
 
+-- Validates the fields that only assent_publish_message has, and adds them to the header lines.
+CREATE PROCEDURE /*M! IF NOT EXISTS */ /*!80029 IF NOT EXISTS */ assent_add_fields(
+  IN to_destination VARBINARY(64), IN content_type LONGBLOB, IN route LONGBLOB,
+  IN tombstone BOOLEAN, INOUT header_lines BLOB)
+BEGIN
+  DECLARE its_kind, its_routes, problem TEXT CHARACTER SET utf8mb4 COLLATE utf8mb4_bin;
+  SELECT MAX(kind), MAX(routes) INTO its_kind, its_routes
+    FROM assent_destinations WHERE name = to_destination;
+  IF its_kind IS NULL THEN
+    CALL assent_excerpt(to_destination, problem);
+    SET problem = CONCAT('assent_publish: no upgraded agent has registered ', problem,
+      '; upgrade its agents');
+    SIGNAL SQLSTATE '42704' SET MESSAGE_TEXT = problem;
+  ELSEIF LENGTH(content_type) NOT BETWEEN 1 AND 255
+      OR HEX(content_type) NOT REGEXP '^([2-6].|7[0-9A-E])*$' THEN
+    CALL assent_excerpt(content_type, problem);
+    SET problem = CONCAT('invalid content type ', problem, '; use 1 to 255 printable ASCII characters');
+  ELSEIF content_type IS NOT NULL
+      AND LOCATE('\ncontent-type:', LOWER(CONVERT(CONCAT('\n', header_lines) USING utf8mb4))) THEN
+    SET problem = 'the content type is also in the headers; remove it there';
+  ELSEIF LENGTH(route) NOT BETWEEN 1 AND 255 OR HEX(route) REGEXP '^(..)*([01].|7F)'
+      OR NOT CAST(CONVERT(route USING utf8mb4) AS BINARY) <=> route THEN
+    CALL assent_excerpt(route, problem);
+    SET problem = CONCAT('invalid route ', problem, '; use 1 to 255 bytes without control characters');
+  ELSEIF route IS NOT NULL
+      AND (CONVERT(route USING utf8mb4) COLLATE utf8mb4_bin REGEXP its_routes) IS NOT TRUE THEN
+    CALL assent_excerpt(route, problem);
+    SET problem = CONCAT('the route ', problem, ' is not allowed; add it to the destination''s routes');
+  ELSEIF tombstone AND its_kind <> 'kafka' THEN
+    SET problem = CONCAT('the destination is of the kind ', its_kind, '; only Kafka takes tombstones');
+  END IF;
+  IF problem IS NOT NULL THEN
+    SET problem = LEFT(CONCAT('assent_publish: ', problem), 128);
+    SIGNAL SQLSTATE '22023' SET MESSAGE_TEXT = problem;
+  END IF;
+  SET header_lines = CONCAT_WS('', header_lines, CONCAT('content-type:', content_type, '\n'),
+    CONCAT('assent-route:', route, '\n'), IF(tombstone, 'assent-tombstone:\n', NULL));
+END;
+
 -- Returns no result set. The message's UUID is left in @assent_message_id.
-CREATE PROCEDURE /*M! IF NOT EXISTS */ /*!80029 IF NOT EXISTS */ assent_publish(
-  IN to_destination LONGBLOB, IN message_key LONGBLOB, IN body LONGBLOB, IN header_json LONGBLOB)
+CREATE PROCEDURE /*M! IF NOT EXISTS */ /*!80029 IF NOT EXISTS */ assent_publish_message(
+  IN to_destination LONGBLOB, IN message_key LONGBLOB, IN body LONGBLOB, IN header_json LONGBLOB,
+  IN content_type LONGBLOB, IN route LONGBLOB, IN given_id LONGBLOB, IN tombstone BOOLEAN)
 MODIFIES SQL DATA SQL SECURITY DEFINER
 BEGIN
   DECLARE message_id VARBINARY(36) DEFAULT CONVERT(UUID() USING ascii);
   DECLARE callers_insert_id BIGINT UNSIGNED DEFAULT LAST_INSERT_ID();
   DECLARE now_ms BIGINT DEFAULT TIMESTAMPDIFF(MICROSECOND, '1970-01-01', UTC_TIMESTAMP(3)) DIV 1000;
   DECLARE message_bytes BIGINT DEFAULT
-    LENGTH(body) + COALESCE(LENGTH(message_key), 0) + COALESCE(LENGTH(header_json), 0);
+    COALESCE(LENGTH(body), 0) + COALESCE(LENGTH(message_key), 0) + COALESCE(LENGTH(header_json), 0);
   DECLARE header_lines BLOB DEFAULT '';
   DECLARE bytes_max, is_service BIGINT;
   DECLARE problem TEXT CHARACTER SET utf8mb4;
   CALL assent_require_transaction();
-  IF body IS NULL THEN
+  IF tombstone AND (body IS NOT NULL OR message_key IS NULL) THEN
+    SIGNAL SQLSTATE '22023' SET MESSAGE_TEXT =
+      'assent_publish: a tombstone needs a key, and NULL as its payload';
+  ELSEIF body IS NULL AND tombstone IS NOT TRUE THEN
     SIGNAL SQLSTATE '22023' SET MESSAGE_TEXT =
       'assent_publish: the payload is NULL; pass an empty string for a message without one';
+  ELSEIF given_id IS NOT NULL AND (LENGTH(given_id) <> 36
+      OR CONVERT(given_id USING latin1) COLLATE latin1_bin
+        NOT REGEXP '^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$') THEN
+    CALL assent_excerpt(given_id, problem);
+    SET problem = CONCAT('assent_publish: invalid id ', problem, '; pass a UUID in lower case, or NULL');
+    SIGNAL SQLSTATE '22023' SET MESSAGE_TEXT = problem;
   ELSEIF LENGTH(message_key) > 255 THEN
     SET problem = CONCAT('assent_publish: the key has ', LENGTH(message_key),
       ' bytes; use at most 255');
     SIGNAL SQLSTATE '22001' SET MESSAGE_TEXT = problem;
   ELSEIF header_json IS NOT NULL THEN
-    CALL assent_header_lines(header_json, header_lines);
+    CALL assent_parse_headers(header_json, header_lines);
   END IF;
   IF LENGTH(to_destination) <= 64 THEN
     -- The key is locked before the number is drawn, and before the read below takes a snapshot.
@@ -145,8 +196,11 @@ BEGIN
     SET problem = CONCAT('assent_publish: the message has ', message_bytes,
       ' bytes; send at most ', bytes_max, ', or raise the destination''s limit');
     SIGNAL SQLSTATE '22001' SET MESSAGE_TEXT = problem;
+  ELSEIF content_type IS NOT NULL OR route IS NOT NULL OR tombstone THEN
+    CALL assent_add_fields(to_destination, content_type, route, tombstone, header_lines);
   END IF;
   SET @assent_token = COALESCE(@assent_token, message_id);
+  SET message_id = COALESCE(given_id, message_id), body = COALESCE(body, '');
   INSERT INTO assent_outbox (created_ms, payload_bytes, destination, id, token, operation, action,
     msg_key, headers, short_payload, payload)
   VALUES (now_ms, LENGTH(body), to_destination, message_id, @assent_token, 'message', '',
@@ -155,6 +209,33 @@ BEGIN
   SET @assent_message_id = CONVERT(message_id USING ascii);
   DO LAST_INSERT_ID(callers_insert_id);
 END;
+
+CREATE PROCEDURE /*M! IF NOT EXISTS */ /*!80029 IF NOT EXISTS */ assent_publish(
+  IN to_destination LONGBLOB, IN message_key LONGBLOB, IN body LONGBLOB, IN header_json LONGBLOB)
+MODIFIES SQL DATA SQL SECURITY DEFINER
+BEGIN
+  CALL assent_publish_message(to_destination, message_key, body, header_json, NULL, NULL, NULL, FALSE);
+END;
+
+-- Upgrades the tables of 0.4.0. Its relay, which would ignore routes and tombstones, can't read the
+-- outbox without the column assent_blocks.id.
+SET @assent_upgrade = IF(EXISTS (SELECT 1 FROM information_schema.columns
+    WHERE table_schema = DATABASE() AND table_name = 'assent_blocks' AND column_name = 'head_id'),
+  'DO 0', 'ALTER TABLE assent_blocks CHANGE id head_id VARBINARY(36) NOT NULL');
+
+PREPARE assent_upgrade FROM @assent_upgrade;
+
+EXECUTE assent_upgrade;
+
+SET @assent_upgrade = IF(EXISTS (SELECT 1 FROM information_schema.columns
+    WHERE table_schema = DATABASE() AND table_name = 'assent_destinations' AND column_name = 'kind'),
+  'DO 0', 'ALTER TABLE assent_destinations ADD kind VARBINARY(16), ADD routes BLOB');
+
+PREPARE assent_upgrade FROM @assent_upgrade;
+
+EXECUTE assent_upgrade;
+
+DEALLOCATE PREPARE assent_upgrade;
 
 -- Assent calls this before every XA PREPARE. It is created last, because agents look for it.
 CREATE PROCEDURE /*M! IF NOT EXISTS */ /*!80029 IF NOT EXISTS */ assent_seal(IN sealed_by BLOB)

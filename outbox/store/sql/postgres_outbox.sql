@@ -6,7 +6,9 @@ GRANT USAGE ON SCHEMA assent_messages TO PUBLIC;
 CREATE TABLE IF NOT EXISTS assent_messages.destinations (
   name text COLLATE "C" PRIMARY KEY,
   message_bytes_max bigint NOT NULL,
-  service boolean NOT NULL
+  service boolean NOT NULL,
+  kind text,
+  routes text -- A regular expression.
 );
 
 CREATE TABLE IF NOT EXISTS assent_messages.pauses (
@@ -52,12 +54,12 @@ CREATE TABLE IF NOT EXISTS assent_messages.seals (
   gtrid text NOT NULL
 );
 
--- The relay skips a lane until this time, provided that the row (seq, id) still exists.
+-- The relay skips a lane until this time, because of the row (seq, head_id).
 CREATE TABLE IF NOT EXISTS assent_messages.blocks (
   destination text COLLATE "C",
   lane bytea,
   seq bigint NOT NULL,
-  id text COLLATE "C" NOT NULL,
+  head_id text COLLATE "C" NOT NULL,
   failures bigint NOT NULL,
   until_ms bigint NOT NULL,
   reason bytea NOT NULL,
@@ -99,8 +101,8 @@ BEGIN
     SELECT key COLLATE "C" AS name, jsonb_typeof(value) AS type, value #>> '{}' AS value
     FROM jsonb_each(parsed)
   LOOP
-    IF header.name !~ '^[A-Za-z0-9-]{1,64}$' THEN
-      RAISE 'assent_publish: invalid header name "%"; use 1 to 64 letters, digits or hyphens',
+    IF header.name !~ '^[A-Za-z0-9_.-]{1,64}$' THEN
+      RAISE 'assent_publish: invalid header name "%"; use 1 to 64 letters, digits or any of - _ .',
         left(header.name, 70) USING ERRCODE = '22023';
     ELSIF header.name ~* '^(webhook-|assent-)' OR lower(header.name) IN
         ('host', 'content-length', 'transfer-encoding', 'connection', 'expect', 'authorization') THEN
@@ -122,21 +124,57 @@ BEGIN
   RETURN concat(pg_current_xact_id(), '-', (date_part('epoch', now()) * 1000000)::bigint);
 END $$;
 
--- Runs with its caller's privileges; applications call assent_publish.
-CREATE OR REPLACE FUNCTION assent_messages.publish(
-  to_destination text, key_bytes bytea, body bytea, header_json text) RETURNS text
+-- Validates the fields that only assent_publish_message has, and adds them to the header lines.
+CREATE OR REPLACE FUNCTION assent_messages.field_lines(
+  registered assent_messages.destinations, lines text, content_type text, route text,
+  tombstone boolean) RETURNS text
+LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
+BEGIN
+  IF registered.kind IS NULL THEN
+    RAISE 'assent_publish: no upgraded agent has registered "%"; upgrade its agents', registered.name
+      USING ERRCODE = '42704';
+  ELSIF content_type COLLATE "C" !~ '^[ -~]{1,255}$' THEN
+    RAISE 'assent_publish: invalid content type "%"; use 1 to 255 printable ASCII characters',
+      left(content_type, 40) USING ERRCODE = '22023';
+  ELSIF content_type IS NOT NULL AND lines COLLATE "C" ~* '(?n)^content-type:' THEN
+    RAISE 'assent_publish: the content type is also in the headers; remove it there'
+      USING ERRCODE = '22023';
+  ELSIF octet_length(convert_to(route, 'UTF8')) NOT BETWEEN 1 AND 255
+      OR route ~ E'[\\x01-\\x1f\\x7f]' THEN
+    RAISE 'assent_publish: invalid route "%"; use 1 to 255 bytes without control characters',
+      left(route, 40) USING ERRCODE = '22023';
+  ELSIF route IS NOT NULL AND (route COLLATE "C" ~ registered.routes) IS NOT TRUE THEN
+    RAISE 'assent_publish: the route "%" is not allowed; add it to the destination''s routes', route
+      USING ERRCODE = '22023';
+  ELSIF tombstone AND registered.kind <> 'kafka' THEN
+    RAISE 'assent_publish: the destination is of the kind %; only Kafka takes tombstones',
+      registered.kind USING ERRCODE = '22023';
+  END IF;
+  RETURN concat(lines, 'content-type:' || content_type || chr(10),
+    'assent-route:' || route || chr(10), CASE WHEN tombstone THEN 'assent-tombstone:' || chr(10) END);
+END $$;
+
+-- Runs with its caller's privileges; applications call assent_publish or assent_publish_message.
+CREATE OR REPLACE FUNCTION assent_messages.publish_message(
+  to_destination text, key_bytes bytea, body bytea, header_json text, content_type text,
+  route text, given_id text, tombstone boolean) RETURNS text
 LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
-  message_id text := gen_random_uuid();
+  message_id text := coalesce(given_id, gen_random_uuid()::text);
   own_token text := nullif(current_setting('assent.token', true), '');
   now_ms bigint := floor(extract(epoch FROM clock_timestamp()) * 1000);
-  message_bytes bigint := octet_length(body)::bigint + coalesce(octet_length(key_bytes), 0) +
-    coalesce(octet_length(convert_to(header_json, 'UTF8')), 0);
+  message_bytes bigint := coalesce(octet_length(body), 0)::bigint +
+    coalesce(octet_length(key_bytes), 0) + coalesce(octet_length(convert_to(header_json, 'UTF8')), 0);
   lines text := '';
   registered assent_messages.destinations;
 BEGIN
-  IF body IS NULL THEN
+  IF tombstone AND (body IS NOT NULL OR key_bytes IS NULL) THEN
+    RAISE 'assent_publish: a tombstone needs a key, and NULL as its payload' USING ERRCODE = '22023';
+  ELSIF body IS NULL AND tombstone IS NOT TRUE THEN
     RAISE 'assent_publish: the payload is NULL; pass an empty string for a message without one'
+      USING ERRCODE = '22023';
+  ELSIF given_id COLLATE "C" !~ '^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$' THEN
+    RAISE 'assent_publish: invalid id "%"; pass a UUID in lower case, or NULL', left(given_id, 40)
       USING ERRCODE = '22023';
   ELSIF octet_length(key_bytes) > 255 THEN
     RAISE 'assent_publish: the key has % bytes; use at most 255', octet_length(key_bytes)
@@ -154,6 +192,8 @@ BEGIN
   ELSIF message_bytes > registered.message_bytes_max THEN
     RAISE 'assent_publish: the message has % bytes; send at most %, or raise the destination''s limit',
       message_bytes, registered.message_bytes_max USING ERRCODE = '22001';
+  ELSIF content_type IS NOT NULL OR route IS NOT NULL OR tombstone THEN
+    lines := assent_messages.field_lines(registered, lines, content_type, route, tombstone);
   END IF;
   -- An asynchronous commit is visible to the relay before it is durable.
   IF current_setting('synchronous_commit') = 'off' THEN
@@ -167,17 +207,24 @@ BEGIN
         ON CONFLICT DO NOTHING;
     END IF;
   END IF;
-  -- The key is locked before the number is drawn.
+  -- The key is locked before the number is drawn. An update would fail the waiting publishers
+  -- under REPEATABLE READ, and leave a row version for each message.
   IF key_bytes IS NOT NULL THEN
     INSERT INTO assent_messages.keys VALUES (to_destination, key_bytes, now_ms)
-      ON CONFLICT (destination, msg_key) DO UPDATE SET used_ms = now_ms;
+      ON CONFLICT (destination, msg_key) DO UPDATE SET used_ms = now_ms WHERE false;
   END IF;
   INSERT INTO assent_messages.outbox
     (created_ms, payload_bytes, destination, id, token, operation, action, msg_key, headers, payload)
-  VALUES (now_ms, octet_length(body), to_destination, message_id, own_token, 'message', '',
-    key_bytes, lines, body);
+  VALUES (now_ms, coalesce(octet_length(body), 0), to_destination, message_id, own_token, 'message',
+    '', key_bytes, lines, coalesce(body, ''));
   RETURN message_id;
 END $$;
+
+CREATE OR REPLACE FUNCTION assent_messages.publish(
+  to_destination text, key_bytes bytea, body bytea, header_json text) RETURNS text
+LANGUAGE sql AS $$
+  SELECT assent_messages.publish_message($1, $2, $3, $4, NULL, NULL, NULL, false)
+$$;
 
 -- Created only once, so that a later installation keeps their privileges.
 DO $$
@@ -200,6 +247,49 @@ BEGIN
       RETURN assent_messages.publish(destination, convert_to(key, 'UTF8'), payload, headers);
     END $body$;
     REVOKE ALL ON FUNCTION public.assent_publish(text, text, bytea, text) FROM PUBLIC;
+  END IF;
+  IF pg_catalog.to_regprocedure(
+      'public.assent_publish_message(text, text, text, text, text, text, text, boolean)') IS NULL THEN
+    CREATE FUNCTION public.assent_publish_message(
+      destination text, key text, payload text, headers text DEFAULT NULL,
+      content_type text DEFAULT NULL, route text DEFAULT NULL, id text DEFAULT NULL,
+      tombstone boolean DEFAULT false) RETURNS text
+    LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $body$
+    BEGIN
+      RETURN assent_messages.publish_message(destination, convert_to(key, 'UTF8'),
+        convert_to(payload, 'UTF8'), headers, content_type, route, id, tombstone);
+    END $body$;
+    REVOKE ALL ON FUNCTION
+      public.assent_publish_message(text, text, text, text, text, text, text, boolean) FROM PUBLIC;
+  END IF;
+  IF pg_catalog.to_regprocedure(
+      'public.assent_publish_message(text, text, bytea, text, text, text, text, boolean)') IS NULL THEN
+    CREATE FUNCTION public.assent_publish_message(
+      destination text, key text, payload bytea, headers text DEFAULT NULL,
+      content_type text DEFAULT NULL, route text DEFAULT NULL, id text DEFAULT NULL,
+      tombstone boolean DEFAULT false) RETURNS text
+    LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $body$
+    BEGIN
+      RETURN assent_messages.publish_message(destination, convert_to(key, 'UTF8'),
+        payload, headers, content_type, route, id, tombstone);
+    END $body$;
+    REVOKE ALL ON FUNCTION
+      public.assent_publish_message(text, text, bytea, text, text, text, text, boolean) FROM PUBLIC;
+  END IF;
+END $$;
+
+-- Upgrades the tables of 0.4.0. Its relay, which would ignore routes and tombstones, can't read the
+-- outbox without the column blocks.id.
+DO $$
+DECLARE
+  earlier_timeout text := current_setting('lock_timeout');
+BEGIN
+  IF NOT EXISTS (SELECT FROM pg_catalog.pg_attribute
+      WHERE attrelid = 'assent_messages.destinations'::regclass AND attname = 'kind') THEN
+    PERFORM set_config('lock_timeout', '2s', true); -- New publishers wait meanwhile.
+    ALTER TABLE assent_messages.destinations ADD kind text, ADD routes text;
+    ALTER TABLE assent_messages.blocks RENAME id TO head_id;
+    PERFORM set_config('lock_timeout', earlier_timeout, true);
   END IF;
 END $$;
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <set>
+#include <tuple>
 #include <utility>
 
 #include "base/ids.h"
@@ -21,6 +22,14 @@ void AddSharedKeys(DestinationOptions& row, OptionSet& set) {
   set.Add("secret_env", &row.secret_env,
           "Environment variable that contains the secret; replaces secret_file.")
       .NamesEnvironment();
+  set.Add(
+      "previous_secret_file", &row.previous_secret_file,
+      "HTTP: file with a second signing secret, for a rotation. Each request is signed with both.");
+  set.Add("authorization_file", &row.authorization_file,
+          "HTTP: file with the value of the header Authorization, such as `Bearer TOKEN`.");
+  set.Add("proxy", &settings.proxy,
+          "HTTP: the URL of a proxy. If empty, none is used, whatever the environment says.")
+      .Secret();
   set.Add("tls_ca_file", &settings.tls_ca_file,
           "CA file for verifying the server. If empty, the system's authorities are used.");
   set.Add("tls_cert_file", &settings.tls_cert_file, "Client certificate, if the server needs one.");
@@ -56,7 +65,15 @@ void DescribeDestination(DestinationOptions& row, OptionSet& set) {
   set.Add("routing_key", &settings.routing_key,
           "rabbitmq: the routing key. If empty, the message's key is used.")
       .ExternalName();
+  set.Add(
+      "routes", &settings.routes,
+      "kafka, rabbitmq: the further topics or routing keys that a message may choose. A final * "
+      "stands for any text. Without routes and routing_key, rabbitmq allows all.");
   set.Add("user", &settings.user, "kafka, rabbitmq: the user.").ExternalName();
+  set.Add("attempts_max", &row.attempts_max,
+          "Failed attempts after which a message becomes a dead letter, and its key continues. 0: "
+          "no message is ever skipped.")
+      .Between(0, 1'000'000);
   AddSharedKeys(row, set);
 }
 
@@ -156,11 +173,17 @@ Result<outbox::DestinationSettings> ReadSettings(const DestinationOptions& desti
   if (!destination.secret_file.empty() && !destination.secret_env.empty()) {
     return FailedPrecondition("secret_file and secret_env are both given: keep one");
   }
-  Result<std::string> secret =
-      ReadSecret("secret", destination.secret_file, destination.secret_env);
-  if (!secret.ok()) return secret.status();
   outbox::DestinationSettings settings = destination.settings;
-  settings.secret = *std::move(secret);
+  const std::string none;
+  const std::tuple<const char*, const std::string&, const std::string&, std::string&> secrets[] = {
+      {"secret", destination.secret_file, destination.secret_env, settings.secret},
+      {"previous_secret", destination.previous_secret_file, none, settings.previous_secret},
+      {"authorization", destination.authorization_file, none, settings.authorization}};
+  for (const auto& [key, file, variable, value] : secrets) {
+    Result<std::string> secret = ReadSecret(key, file, variable);
+    if (!secret.ok()) return secret.status();
+    value = *std::move(secret);
+  }
   return settings;
 }
 

@@ -19,7 +19,10 @@ struct DestinationOptions {
   std::string resource;
   std::string secret_file;
   std::string secret_env;
+  std::string previous_secret_file;
+  std::string authorization_file;
   uint32_t message_bytes_max = 512 << 10;
+  uint32_t attempts_max = 0;
 
   bool operator==(const DestinationOptions&) const = default;
 };

@@ -22,6 +22,11 @@ const history::Stamp* StampIn(const BranchEvent& event) {
   return ended != nullptr && ended->prepared ? &ended->prepared->stamp : nullptr;
 }
 
+void NoteDecision(const Gid& gid, const LiveBranch& live, Decision decision) {
+  if (Outbox* outbox = live.resource->database().outbox())
+    outbox->Decided(gid.gtrid, decision == Decision::kCommit);
+}
+
 }  // namespace
 
 const LiveBranch* BranchTable::Find(const Gid& gid) const {
@@ -215,6 +220,7 @@ void BranchTable::Account(const Gid& gid, LiveBranch& live, Branch::Phase before
   if (live.core.over()) {
     live.resource->scan().Over(gid);
     if (live.core.rolled_back_here()) claims_.RolledBack(gid);
+    NoteDecision(gid, live, Decision::kAbort);
     listener_.OnOver(gid, live);
     Retire(gid);
   }
@@ -242,6 +248,7 @@ void BranchTable::Perform(const Gid& gid, LiveBranch& live, const RunPrepare&) {
 }
 
 void BranchTable::Perform(const Gid& gid, LiveBranch& live, const RollBackSession&) {
+  NoteDecision(gid, live, Decision::kAbort);
   live.session->Post(RollBackTask{.gid = gid});
 }
 
@@ -299,10 +306,12 @@ void BranchTable::Perform(const Gid& gid, LiveBranch&, const EraseCommitIntent&)
 }
 
 void BranchTable::Perform(const Gid& gid, LiveBranch& live, const FinishOnSession& action) {
+  NoteDecision(gid, live, action.decision);
   live.session->Post(FinishTask{.gid = gid, .action = action});
 }
 
 void BranchTable::Perform(const Gid& gid, LiveBranch& live, const FinishInPool& asked) {
+  NoteDecision(gid, live, asked.decision);
   FinishInPool action = asked;
   if (live.left_behind) action.behind = live.resource->scan().PlaceOf(gid);
   if (live.missing) action.evidence = adapters::WithoutAppCommit(std::move(action.evidence));

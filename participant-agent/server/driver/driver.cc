@@ -165,6 +165,10 @@ void Driver::On(LinkMessage& event) {
   for (const history::Query& query : said.history_checks) {
     Resource* resource = resources_.Find(query.resource);
     if (resource == nullptr) continue;
+    // The checks of single votes do not name their group.
+    if (query.incarnation != 0 && coordinators_.Leader(0) == &peer) {
+      if (Outbox* outbox = resource->database().outbox()) outbox->Accepted(query.run);
+    }
     if (auto report = resource->CheckHistory(peer.link, query)) {
       coordinators_.To(peer).histories.push_back(*std::move(report));
     }

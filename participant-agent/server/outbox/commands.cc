@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <chrono>
 
 #include "base/visible.h"
 #include "outbox/store/schema.h"
@@ -24,7 +25,11 @@ void FillMessage(const outbox::Listed& from, bool payload, v1::OutboxMessage* to
   to->set_sealed_by(Visible(message.sealed_by));
   to->set_failures(static_cast<uint32_t>(message.failures));
   to->set_blocked_by(Visible(from.blocked_by));
+  if (message.route) to->set_route(Visible(*message.route));
+  to->set_tombstone(message.tombstone);
+  to->set_dead(from.dead);
   if (!payload) return;
+  if (!from.response.empty()) to->set_response(from.response);
   to->set_payload(message.payload);
   for (const auto& [name, value] : message.headers) to->add_headers(Visible(name + ": " + value));
 }
@@ -46,19 +51,72 @@ Result<outbox::Listed> FindMessage(outbox::Store& store, const OutboxAction& req
                   "': pass an id that `assentctl outbox list` shows; it may have been delivered");
 }
 
-Status DiscardMessage(outbox::Store& store, const outbox::Listed& row) {
+Status DiscardMessage(outbox::Store& store, const std::string& name, const outbox::Listed& row) {
   if (row.message.operation == outbox::Operation::kOpen) {
     return FailedPrecondition("this try is undecided: wait until its transaction has ended");
   }
-  return store.Delete(row.destination, {row.message.row});
+  const Result<bool> discarded = store.Discard(name, row);
+  if (!discarded.ok() || *discarded) return discarded.status();
+  return FailedPrecondition("the message is locked, or has just moved: run the command again");
+}
+
+Status CheckDestination(outbox::Store& store, const std::string& name) {
+  const auto backlogs = store.Survey();
+  if (!backlogs.ok()) return backlogs.status();
+  const bool known = std::ranges::count(*backlogs, name, &outbox::Backlog::destination) > 0;
+  return known ? Ok() : NoSuchDestination(name);
+}
+
+// Calls `change` until it returns 0, for less than the coordinator's timeout.
+template <typename Change>
+Status InBatches(outbox::Store& store, const std::string& name, v1::OutboxReply* reply,
+                 const Change& change) {
+  if (Status known = CheckDestination(store, name); !known.ok()) return known;
+  const MonotonicTime until = std::chrono::steady_clock::now() + std::chrono::seconds(5);
+  while (std::chrono::steady_clock::now() < until) {
+    const Result<int64_t> changed = change();
+    if (!changed.ok() || *changed == 0) return changed.status();
+    reply->set_changed(reply->changed() + static_cast<uint64_t>(*changed));
+  }
+  reply->set_unfinished(true);
+  return Ok();
+}
+
+Status DiscardInBulk(outbox::Store& store, const OutboxAction& request, v1::OutboxReply* reply) {
+  using Kind = outbox::Selection::Kind;
+  const std::string& name = request.destination();
+  const outbox::Selection selection{request.action() == OutboxAction::DISCARD_KEY ? Kind::kOfKey
+                                    : request.action() == OutboxAction::DISCARD_DEAD
+                                        ? Kind::kDead
+                                        : Kind::kFailing,
+                                    request.match()};
+  return InBatches(store, name, reply, [&] { return store.Discard(name, selection); });
+}
+
+Status ReplayDeadLetters(outbox::Store& store, const OutboxAction& request,
+                         v1::OutboxReply* reply) {
+  const std::string& name = request.destination();
+  std::optional<outbox::RowId> only;
+  if (!request.id().empty()) {
+    const Result<outbox::Listed> row = FindMessage(store, request);
+    if (!row.ok()) return row.status();
+    if (!row->dead) {
+      return FailedPrecondition("message " + request.id() +
+                                " is no dead letter: `assentctl outbox retry` retries it");
+    }
+    only = row->message.row;
+  }
+  return InBatches(store, name, reply, [&] { return store.Replay(name, only); });
 }
 
 Status RemoveDestination(outbox::Store& store, const std::string& name) {
-  const auto rows = store.List(name, /*blocked=*/false, 1);
-  if (!rows.ok()) return rows.status();
-  if (!rows->empty()) {
-    return FailedPrecondition("destination " + Visible(name) +
-                              " has messages: deliver or discard them first");
+  for (const outbox::Listing listing : {outbox::Listing::kUndelivered, outbox::Listing::kDead}) {
+    const auto rows = store.List(name, listing, 1);
+    if (!rows.ok()) return rows.status();
+    if (rows->empty()) continue;
+    return FailedPrecondition("destination " + Visible(name) + " has " +
+                              (rows->front().dead ? "dead letters" : "messages") +
+                              ": deliver or discard them first");
   }
   const Result<bool> known = store.Unregister(name);
   return !known.ok() || *known ? known.status() : NoSuchDestination(name);
@@ -73,10 +131,7 @@ Status Act(outbox::Store& store, const OutboxAction& request, v1::OutboxReply* r
       return !known.ok() || *known ? known.status() : NoSuchDestination(name);
     }
     case OutboxAction::RETRY: {
-      const auto backlogs = store.Survey();
-      if (!backlogs.ok()) return backlogs.status();
-      if (std::ranges::count(*backlogs, name, &outbox::Backlog::destination) == 0)
-        return NoSuchDestination(name);
+      if (Status known = CheckDestination(store, name); !known.ok()) return known;
       const Result<int64_t> keys = store.Unblock(name);
       if (keys.ok()) reply->set_changed(static_cast<uint64_t>(*keys));
       return keys.status();
@@ -88,8 +143,14 @@ Status Act(outbox::Store& store, const OutboxAction& request, v1::OutboxReply* r
       const Result<outbox::Listed> row = FindMessage(store, request);
       if (!row.ok()) return row.status();
       FillMessage(*row, request.payload(), reply->add_messages());
-      return request.action() == OutboxAction::DISCARD ? DiscardMessage(store, *row) : Ok();
+      return request.action() == OutboxAction::DISCARD ? DiscardMessage(store, name, *row) : Ok();
     }
+    case OutboxAction::DISCARD_FAILING:
+    case OutboxAction::DISCARD_KEY:
+    case OutboxAction::DISCARD_DEAD:
+      return DiscardInBulk(store, request, reply);
+    case OutboxAction::REPLAY:
+      return ReplayDeadLetters(store, request, reply);
     case OutboxAction::RELEASE: {
       const Result<int64_t> seals = store.Release(request.gtrid());
       if (!seals.ok() || *seals > 0) return seals.status();
@@ -114,10 +175,14 @@ Result<v1::OutboxReply> ListOutbox(outbox::Store& store, const v1::ListOutboxReq
     one->set_messages(static_cast<uint64_t>(backlog.messages));
     one->set_oldest_age_ms(static_cast<uint64_t>(std::max<int64_t>(backlog.oldest_age.count(), 0)));
     one->set_blocked_keys(static_cast<uint64_t>(backlog.blocked_keys));
+    one->set_dead_letters(static_cast<uint64_t>(backlog.dead_letters));
   }
   if (request.destination().empty()) return reply;
   if (reply.destinations().empty()) return NoSuchDestination(request.destination());
-  const auto rows = store.List(request.destination(), request.blocked(), request.limit());
+  const outbox::Listing listing = request.dead()      ? outbox::Listing::kDead
+                                  : request.blocked() ? outbox::Listing::kStuck
+                                                      : outbox::Listing::kUndelivered;
+  const auto rows = store.List(request.destination(), listing, request.limit());
   if (!rows.ok()) return rows.status();
   for (const outbox::Listed& row : *rows) FillMessage(row, /*payload=*/false, reply.add_messages());
   return reply;
@@ -133,6 +198,10 @@ Status Install(const outbox::Database& database, bool inbox) {
   // Installing again could wait for every transaction that uses the routines.
   const Result<adapters::ProbeReport> report = database.manager.Probe();
   if (!report.ok() || (inbox ? report->has_inbox : report->has_outbox)) return report.status();
+  return RunSchema(database, inbox);
+}
+
+Status RunSchema(const outbox::Database& database, bool inbox) {
   auto session = database.manager.OpenSqlSession();
   if (!session.ok()) return session.status();
   const outbox::Part part = inbox ? outbox::Part::kInbox : outbox::Part::kOutbox;

@@ -9,6 +9,8 @@ namespace assent::agent {
 Result<v1::OutboxReply> ListOutbox(outbox::Store& store, const v1::ListOutboxRequest& request);
 // For every action but the installations.
 Result<v1::OutboxReply> ManageOutbox(outbox::Store& store, const v1::ManageOutboxRequest& request);
+// Runs the schema unless the database has that part.
 Status Install(const outbox::Database& database, bool inbox);
+Status RunSchema(const outbox::Database& database, bool inbox);
 
 }  // namespace assent::agent

@@ -28,9 +28,12 @@ Status ForOperator(const Status& status) {
 }  // namespace
 
 OutboxThreads::OutboxThreads(const Options& options, const outbox::Database& database,
-                             std::vector<outbox::Delivery::Route> routes, EventInbox& driver,
-                             std::function<void()> probe_soon)
+                             std::vector<outbox::Delivery::Route> routes,
+                             outbox::AcceptedServer& accepted, outbox::SentTries* tries,
+                             EventInbox& driver, std::function<void()> probe_soon)
     : database_(database),
+      accepted_(accepted),
+      tries_(tries),
       driver_(driver),
       probe_soon_(std::move(probe_soon)),
       leaders_([this](std::vector<Gtrid> gtrids) {
@@ -44,8 +47,9 @@ OutboxThreads::OutboxThreads(const Options& options, const outbox::Database& dat
       upkeep_(database, store_, leaders_, deliveries_, options.inbox_retention),
       tasks_(kOutboxTasksMax) {
   for (outbox::Delivery::Route& route : routes) {
-    deliveries_.push_back(std::make_unique<outbox::Delivery>(
-        database, std::move(route), options.outbox_poll, [this] { sweeper_.SweepSoon(); }));
+    deliveries_.push_back(std::make_unique<outbox::Delivery>(database, std::move(route), accepted,
+                                                             options.outbox_poll,
+                                                             [this] { sweeper_.SweepSoon(); }));
   }
   thread_ = std::thread([this] { Serve(); });
 }
@@ -75,6 +79,12 @@ void OutboxThreads::Probed(const adapters::ProbeReport& report) {
   const bool changed = has_outbox_.exchange(report.has_outbox) != report.has_outbox;
   probed_ = true;
   if (changed) tasks_.Wake();
+}
+
+void OutboxThreads::Accepted(const std::string& run) { accepted_.Tell(run, SteadyNow()); }
+
+void OutboxThreads::Decided(const Gtrid& gtrid, bool commits) {
+  if (tries_ != nullptr) commits ? tries_->Ended(gtrid) : tries_->Aborting(gtrid);
 }
 
 void OutboxThreads::Run(CoordinatorLink* from, const link::OutboxCommand& command) {
@@ -168,6 +178,14 @@ Result<std::string> OutboxThreads::Manage(const std::string& encoded) {
     return std::string();
   }
   if (!has_outbox_) return NoOutbox();
+  if (request.action() == Request::UPGRADE_OUTBOX) {
+    const auto current = store_.WithRetry([](outbox::Store& store) { return store.IsCurrent(); });
+    if (!current.ok()) return current.status();
+    if (Status status = *current ? Ok() : RunSchema(database_, /*inbox=*/false); !status.ok())
+      return status;
+    upkeep_.RegisterAgain();
+    return std::string();
+  }
   outbox::Delivery* delivery = Find(request.destination());
   if (request.action() == Request::REMOVE && delivery != nullptr) {
     return FailedPrecondition("destination " + request.destination() +

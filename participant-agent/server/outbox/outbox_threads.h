@@ -20,13 +20,16 @@ namespace assent::agent {
 
 class OutboxThreads final : public Outbox {
  public:
-  // `probe_soon` makes the agent probe the database again. The references must outlive it.
+  // `probe_soon` makes the agent probe the database again. `tries` is null unless the resource is a
+  // service. The references must outlive it.
   OutboxThreads(const Options& options, const outbox::Database& database,
-                std::vector<outbox::Delivery::Route> routes, EventInbox& driver,
-                std::function<void()> probe_soon);
+                std::vector<outbox::Delivery::Route> routes, outbox::AcceptedServer& accepted,
+                outbox::SentTries* tries, EventInbox& driver, std::function<void()> probe_soon);
   ~OutboxThreads() override;
 
   void Probed(const adapters::ProbeReport& report) override;
+  void Accepted(const std::string& run) override;
+  void Decided(const Gtrid& gtrid, bool commits) override;
   void Take(const link::SealAnswer& answer, uint32_t group, uint32_t groups) override {
     leaders_.Take(answer, group, groups);
   }
@@ -50,6 +53,8 @@ class OutboxThreads final : public Outbox {
   outbox::Delivery* Find(const std::string& destination);
 
   const outbox::Database database_;
+  outbox::AcceptedServer& accepted_;
+  outbox::SentTries* const tries_;
   EventInbox& driver_;
   const std::function<void()> probe_soon_;
   std::atomic<bool> probed_ = false;

@@ -50,10 +50,12 @@ std::unique_ptr<adapters::ResourceManager> Outboxes::Extend(
                                                   .resource = resource.service_of,
                                                   .kind = resource.kind,
                                                   .body_bytes_max = resource.try_bytes_max,
-                                                  .make_client = [this, resource] {
-                                                    return receivers_.MakeTryClient(
-                                                        resource.service_of, resource.name);
-                                                  }});
+                                                  .make_client =
+                                                      [this, resource] {
+                                                        return receivers_.MakeTryClient(
+                                                            resource.service_of, resource.name);
+                                                      },
+                                                  .tries = tries_[resource.name]});
   }
   return outbox::WithSeals(std::move(manager), *adapters::FindKind(resource.kind),
                            resource.database);
@@ -63,15 +65,22 @@ std::unique_ptr<Outbox> Outboxes::Start(const ResourceOptions& resource,
                                         adapters::ResourceManager& manager, EventInbox& driver,
                                         std::function<void()> probe_soon) {
   std::vector<outbox::Delivery::Route> routes;
-  for (const auto& [one, service] : receivers_.All()) {
+  const std::vector<Receiver> receivers = receivers_.All();
+  MutexLock lock(mutex_);
+  for (const auto& [one, service] : receivers) {
     if (one.resource != resource.name) continue;
-    routes.push_back({.registration = {one.settings.name, one.message_bytes_max, service},
-                      .destination = outbox::MakeDestination(one.settings),
-                      .metrics = metrics_.Of(one.resource, one.settings.name)});
+    const outbox::DestinationSettings& settings = one.settings;
+    routes.push_back({.registration = {settings.name, one.message_bytes_max, service, settings.kind,
+                                       outbox::AllowedRoutes(settings)},
+                      .destination = outbox::MakeDestination(settings),
+                      .metrics = metrics_.Of(one.resource, settings.name),
+                      .attempts_max = static_cast<int>(one.attempts_max),
+                      .tries = service ? &tries_[settings.name] : nullptr});
   }
-  return std::make_unique<OutboxThreads>(options_,
-                                         outbox::Database{resource.name, resource.kind, manager},
-                                         std::move(routes), driver, std::move(probe_soon));
+  return std::make_unique<OutboxThreads>(
+      options_, outbox::Database{resource.name, resource.kind, manager}, std::move(routes),
+      accepted_[resource.name], resource.service_of.empty() ? nullptr : &tries_[resource.name],
+      driver, std::move(probe_soon));
 }
 
 }  // namespace assent::agent

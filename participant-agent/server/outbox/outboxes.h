@@ -6,7 +6,9 @@
 #include <memory>
 #include <string>
 
+#include "outbox/relay/accepted_server.h"
 #include "outbox/relay/metrics.h"
+#include "outbox/relay/sent_tries.h"
 #include "participant-agent/server/config/options.h"
 #include "participant-agent/server/outbox/receivers.h"
 #include "participant-agent/server/state/outbox.h"
@@ -44,6 +46,9 @@ class Outboxes {
   Receivers receivers_;
   outbox::Metrics metrics_;
   Mutex mutex_;
+  // By the name of a service, and of a resource. Both outlast a reload.
+  std::map<std::string, outbox::SentTries> tries_ GUARDED_BY(mutex_);
+  std::map<std::string, outbox::AcceptedServer> accepted_ GUARDED_BY(mutex_);
   // The resource of each service that may still send tries.
   std::map<std::string, std::string> open_services_ GUARDED_BY(mutex_);
 };

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <string>
 
 #include "participant-agent/server/state/events.h"
 
@@ -13,6 +14,10 @@ class Outbox {
   virtual ~Outbox() = default;
 
   virtual void Probed(const adapters::ProbeReport& report) = 0;
+  // The run on which the leader of group 0 expects the resource; empty if it has no history.
+  virtual void Accepted(const std::string& run) = 0;
+  // The branch of a service is about to be committed or rolled back. The first call counts.
+  virtual void Decided(const Gtrid& gtrid, bool commits) = 0;
   // The answer of one group out of `groups`.
   virtual void Take(const link::SealAnswer& answer, uint32_t group, uint32_t groups) = 0;
   // OutboxCommandDone follows.

@@ -13,6 +13,7 @@
 
 #include "adapters/make_resource_manager.h"
 #include "outbox/destinations/destination.h"
+#include "tests/outbox/destinations/send_all.h"
 
 namespace assent::bench {
 namespace {
@@ -49,10 +50,7 @@ Status Drain(adapters::SqlSession& session, bool postgres, outbox::Destination& 
       numbers += (numbers.empty() ? "" : ",") + std::to_string(messages.back().row.seq);
     }
     if (messages.empty()) return Ok();
-    std::vector<const outbox::Message*> wave;
-    wave.reserve(messages.size());
-    for (const outbox::Message& message : messages) wave.push_back(&message);
-    for (const outbox::Receipt& receipt : destination.Send(wave)) {
+    for (const outbox::Receipt& receipt : outbox::SendAll(destination, messages)) {
       if (receipt.kind != outbox::Receipt::Kind::kDelivered) return Internal(receipt.detail);
     }
     const auto deleted = session.Run("DELETE" + rows + " AND seq IN (" + numbers + ")", {});

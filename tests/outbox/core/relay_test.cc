@@ -4,6 +4,7 @@
 #include <gmock/gmock.h>
 
 #include <chrono>
+#include <map>
 #include <string>
 #include <utility>
 #include <vector>
@@ -15,158 +16,242 @@ using std::chrono::seconds;
 using testing::AllOf;
 using testing::ElementsAre;
 using testing::Ge;
+using testing::IsEmpty;
 using testing::Le;
+using testing::SizeIs;
+using Numbers = std::vector<int64_t>;
 
 const Receipt kAccepted{Receipt::Kind::kDelivered};
 const Receipt kRefused{Receipt::Kind::kRejected, "HTTP 400"};
 const Receipt kDown{Receipt::Kind::kUnavailable, "no route"};
 
-// One message for each character of `keys`, numbered from 1.
-std::vector<Message> Rows(const std::string& keys) {
-  std::vector<Message> rows;
+// One message for each character of `keys`, numbered from `first`. A dot has no key.
+Page Rows(const std::string& keys, int64_t first = 1, int failures = 0) {
+  Page page;
   for (const char key : keys) {
-    const int64_t seq = std::ssize(rows) + 1;
-    rows.push_back({.row = {seq, "m" + std::to_string(seq)}, .key = std::string(1, key)});
+    const int64_t seq = first++;
+    page.rows.push_back({.row = {seq, "m" + std::to_string(seq)}, .failures = failures});
+    if (key != '.') page.rows.back().key = std::string(1, key);
   }
-  return rows;
+  return page;
 }
 
 class RelayTest : public testing::Test {
  protected:
-  template <typename Action>
-  Action Expect(RelayEvent event) {
-    const RelayAction action = relay_.Step(std::move(event), now_);
-    EXPECT_TRUE(std::holds_alternative<Action>(action)) << "action " << action.index();
-    return std::holds_alternative<Action>(action) ? std::get<Action>(action) : Action{};
-  }
-  template <typename Action>
-  Action Read(std::vector<Message> rows) {
-    Expect<ReadRows>(Woken{});
-    return Expect<Action>(RowsRead{std::move(rows)});
-  }
-  static std::vector<int64_t> Numbers(const SendWave& wave) {
-    std::vector<int64_t> numbers;
-    for (const Message* message : wave.messages) numbers.push_back(message->row.seq);
+  // Returns the messages that it starts.
+  Numbers Next() {
+    Relay::Work work = relay_->Next(now_);
+    wake_at_ = work.wake_at;
+    if (work.exchange) exchange_ = std::move(work.exchange);
+    Numbers numbers;
+    for (const Message* message : work.send) {
+      numbers.push_back(message->row.seq);
+      in_flight_[message->row.seq] = message;
+    }
     return numbers;
   }
+  // Lets time pass until the relay visits the database.
+  const Exchange& AwaitExchange() {
+    for (Next(); !exchange_; Next()) now_ = wake_at_;
+    return *exchange_;
+  }
+  Numbers Read(Page page) {
+    while (!AwaitExchange().read) {
+      exchange_.reset();
+      relay_->OnExchanged({}, now_);
+    }
+    exchange_.reset();
+    met_seals_ = relay_->OnExchanged(std::move(page), now_);
+    return Next();
+  }
+  Numbers Answer(const Numbers& numbers, const Receipt& receipt) {
+    for (const int64_t seq : numbers)
+      relay_->OnReceipt(*in_flight_.extract(seq).mapped(), receipt, now_);
+    return Next();
+  }
+  Duration Pause() const { return wake_at_ - now_; }
+  void Configure(const Relay::Settings& settings) { relay_.emplace(settings); }
 
-  Relay relay_{{}};
+  std::optional<Relay> relay_{Relay::Settings{}};
   MonotonicTime now_{};
+  MonotonicTime wake_at_{};
+  std::optional<Exchange> exchange_;
+  std::map<int64_t, const Message*> in_flight_;
+  bool met_seals_ = false;
 };
 
 TEST_F(RelayTest, SendsOneMessageOfEachKeyAtATimeAndDeletesThemTogether) {
-  EXPECT_THAT(Numbers(Read<SendWave>(Rows("aab"))), ElementsAre(1, 3));
-  EXPECT_THAT(Numbers(Expect<SendWave>(WaveSent{{kAccepted, kAccepted}})), ElementsAre(2));
-  EXPECT_EQ(Expect<Settle>(WaveSent{{kAccepted}}).delivered.size(), 3U);
-  Expect<ReadRows>(Settled{});
-  EXPECT_EQ(Expect<Sleep>(RowsRead{}).pause, Milliseconds(50));
+  EXPECT_THAT(Read(Rows("aab")), ElementsAre(1, 3));
+  EXPECT_THAT(Answer({1}, kAccepted), ElementsAre(2));
+  Answer({2, 3}, kAccepted);
+  ASSERT_TRUE(exchange_);
+  EXPECT_THAT(exchange_->settlement.delivered, SizeIs(3));
+  Read({});
+  EXPECT_EQ(Pause(), Milliseconds(50));
 }
 
-TEST_F(RelayTest, OutageIsProbedWithOneMessageAndAGrowingPause) {
-  Read<SendWave>(Rows("abc"));
-  Expect<Settle>(WaveSent{{kDown, kDown, kDown}});
-  EXPECT_LE(Expect<Sleep>(Settled{}).pause, Milliseconds(100));
-  EXPECT_EQ(relay_.outage(), "no route");
-  std::vector<int64_t> probes;
-  Duration pause{};
-  for (int i = 0; i < 40; ++i) {
-    const std::vector<int64_t> wave = Numbers(Read<SendWave>(Rows("abc")));
-    ASSERT_EQ(wave.size(), 1U);
-    probes.push_back(wave[0]);
-    Expect<Settle>(WaveSent{{kDown}});
-    pause = Expect<Sleep>(Settled{}).pause;
-  }
-  EXPECT_THAT(probes, testing::IsSupersetOf({1, 2, 3}));
-  EXPECT_THAT(pause, AllOf(Ge(seconds(30)), Le(seconds(60))));
-  Read<SendWave>(Rows("abc"));
-  EXPECT_EQ(Expect<SendWave>(WaveSent{{kAccepted}}).messages.size(), 2U);
-  EXPECT_EQ(relay_.outage(), "");
+TEST_F(RelayTest, AHangingMessageDelaysNoOtherKey) {
+  EXPECT_THAT(Read(Rows("aa")), ElementsAre(1));
+  EXPECT_THAT(AwaitExchange().read->busy, ElementsAre("a"));
+  EXPECT_EQ(now_, MonotonicTime(Milliseconds(50)));
+  EXPECT_THAT(Read(Rows("bb", 3)), ElementsAre(3));
+  EXPECT_THAT(Answer({3}, kAccepted), ElementsAre(4));
 }
 
-TEST_F(RelayTest, RetryAfterIsHonoredEvenIfOtherMessagesArrived) {
-  Read<SendWave>(Rows("aab"));
-  const Receipt throttled{Receipt::Kind::kUnavailable, "HTTP 429", seconds(90)};
-  EXPECT_THAT(Expect<Settle>(WaveSent{{kAccepted, throttled}}).blocks, testing::IsEmpty());
-  const auto sleep = Expect<Sleep>(Settled{});
-  EXPECT_EQ(sleep.pause, seconds(90));
-  EXPECT_FALSE(sleep.idle);
+TEST_F(RelayTest, ABacklogIsReadWhileTheLastLanesOfAPageAreSent) {
+  Page page = Rows("abcd");
+  page.more = true;
+  Read(page);
+  Answer({1, 2}, kAccepted);
+  EXPECT_FALSE(exchange_);
+  Answer({3}, kAccepted);
+  ASSERT_TRUE(exchange_);
+  EXPECT_THAT(exchange_->read->busy, ElementsAre("d"));
 }
 
-TEST_F(RelayTest, RejectionOrSingleTimeoutBlocksOnlyItsKey) {
+TEST_F(RelayTest, ASlowReadHasTheBusyLanesParked) {
+  Read(Rows("a"));
+  Read({.scan = Milliseconds(200)});
+  const Exchange& exchange = AwaitExchange();
+  EXPECT_FALSE(exchange.read) << "slow reads are spaced out";
+  ASSERT_THAT(exchange.settlement.blocks, SizeIs(1));
+  EXPECT_EQ(exchange.settlement.blocks[0].lane, "a");
+  EXPECT_EQ(exchange.settlement.blocks[0].failures, 0);
+}
+
+TEST_F(RelayTest, AFailureBlocksOnlyItsKey) {
   for (const Receipt& failure : {kRefused, kDown}) {
-    Relay fresh{{}};
-    fresh.Step(Woken{}, now_);
-    fresh.Step(RowsRead{Rows("aab")}, now_);
-    const auto settle = std::get<Settle>(fresh.Step(WaveSent{{failure, kAccepted}}, now_));
-    EXPECT_THAT(settle.delivered, ElementsAre(RowId{3, "m3"}));
-    ASSERT_EQ(settle.blocks.size(), 1U);
-    EXPECT_EQ(settle.blocks[0].lane, "a");
-    EXPECT_EQ(settle.blocks[0].reason, failure.detail);
-    EXPECT_TRUE(std::holds_alternative<ReadRows>(fresh.Step(Settled{}, now_)));
+    Read(Rows("aab"));
+    Answer({3}, kAccepted);
+    EXPECT_THAT(Answer({1}, failure), IsEmpty());
+    const Settlement& settlement = AwaitExchange().settlement;
+    EXPECT_THAT(settlement.delivered, ElementsAre(LaneRow{{3, "m3"}, "b"}));
+    ASSERT_THAT(settlement.blocks, SizeIs(1));
+    EXPECT_EQ(settlement.blocks[0].lane, "a");
+    EXPECT_EQ(settlement.blocks[0].reason, failure.detail);
+    EXPECT_EQ(relay_->outage(), "");
   }
 }
 
-TEST_F(RelayTest, DestinationThatRejectsEverythingIsNotFlooded) {
-  Read<SendWave>(Rows("abcdefghij"));
-  Expect<Settle>(WaveSent{std::vector(10, kRefused)});
-  EXPECT_EQ(Expect<Sleep>(Settled{}).pause, seconds(1));
+TEST_F(RelayTest, AnOutageIsProbedWithTheNewestMessageAndAGrowingPause) {
+  const std::string many(40, '.');
+  EXPECT_THAT(Answer(Read(Rows(many)), kDown), IsEmpty());
+  EXPECT_EQ(relay_->outage(), "no route");
+  std::vector<MonotonicTime> probes;
+  while (now_ < MonotonicTime(seconds(60))) {
+    if (!exchange_) now_ = wake_at_;
+    const bool refills = exchange_ && exchange_->read && exchange_->read->busy.empty();
+    Numbers sent;
+    if (exchange_) {
+      const bool reads = std::exchange(exchange_, {})->read.has_value();
+      relay_->OnExchanged(reads ? std::optional(Rows(refills ? many : "")) : std::nullopt, now_);
+    }
+    if ((sent = Next()).empty()) continue;
+    ASSERT_THAT(sent, ElementsAre(Ge(35)));
+    probes.push_back(now_);
+    Answer(sent, kDown);
+  }
+  EXPECT_THAT(probes, SizeIs(AllOf(Ge(30U), Le(64U))));
+  EXPECT_LE(probes[1] - probes[0], Milliseconds(200));
+  EXPECT_GE(probes[20] - probes[19], seconds(1));
 }
 
-TEST_F(RelayTest, LanesThatFailedBeforeNeitherPauseNorCrowdOutTheOthers) {
-  std::vector<Message> rows = Rows("abcdefghijk");
-  for (size_t i = 0; i < 10; ++i) rows[i].failures = 3;
-  EXPECT_EQ(Read<SendWave>(rows).messages.size(), 10U);
-  EXPECT_THAT(Numbers(Expect<SendWave>(WaveSent{std::vector(10, kDown)})), ElementsAre(11));
-  EXPECT_EQ(Expect<Settle>(WaveSent{{kAccepted}}).blocks.size(), 10U);
-  EXPECT_FALSE(Expect<ReadRows>(Settled{}).retries);
-  Expect<Sleep>(RowsRead{});
-  EXPECT_TRUE(Expect<ReadRows>(Woken{}).retries);
+TEST_F(RelayTest, OneDeliveryEndsAnOutage) {
+  Answer(Read(Rows(std::string(40, '.'))), kDown);
+  now_ += Milliseconds(100);
+  EXPECT_THAT(Next(), ElementsAre(40));
+  EXPECT_THAT(Answer({40}, kAccepted), SizeIs(16));
+  EXPECT_EQ(relay_->outage(), "");
 }
 
-TEST_F(RelayTest, WavesGrowSlowlyAfterAnOutage) {
-  const std::vector<Message> rows = Rows("abcdefghij");
-  Read<SendWave>(rows);
-  Expect<Sleep>(WaveSent{std::vector(10, kDown)});
-  EXPECT_EQ(Read<SendWave>(rows).messages.size(), 1U);
-  EXPECT_EQ(Expect<SendWave>(WaveSent{{kAccepted}}).messages.size(), 2U);
-  EXPECT_EQ(Expect<Settle>(WaveSent{{kDown, kDown}}).blocks.size(), 2U);
+TEST_F(RelayTest, RetryAfterPausesTheDestinationOrOnlyARejectedMessage) {
+  Read(Rows("ab"));
+  Answer({1}, {Receipt::Kind::kRejected, "HTTP 500", seconds(120)});
+  EXPECT_EQ(AwaitExchange().settlement.blocks.at(0).pause, seconds(120));
+  EXPECT_THAT(Read(Rows("cc", 3)), ElementsAre(3));
+  Answer({2}, {Receipt::Kind::kUnavailable, "HTTP 429", seconds(90)});
+  const MonotonicTime throttled_at = now_;
+  EXPECT_THAT(Answer({3}, kAccepted), IsEmpty());
+  Read({});
+  EXPECT_EQ(now_ - throttled_at, seconds(90));
 }
 
-TEST_F(RelayTest, FailedDeletionIsRepeatedInsteadOfTheDelivery) {
-  Read<SendWave>(Rows("a"));
-  Expect<Settle>(WaveSent{{kAccepted}});
-  Expect<Sleep>(DatabaseFailed{});
-  EXPECT_THAT(Expect<Settle>(Woken{}).delivered, ElementsAre(RowId{1, "m1"}));
+TEST_F(RelayTest, RejectionsDelayOthersOnlyAfterHundredsInARow) {
+  Configure({.page_rows = 600, .in_flight_max = 1});
+  Numbers sent = Read(Rows(std::string(600, '.')));
+  int attempts = 0;
+  for (; !sent.empty(); ++attempts) sent = Answer(sent, kRefused);
+  EXPECT_EQ(attempts, 501);
+  EXPECT_EQ(Pause(), Milliseconds(2));
 }
 
-TEST_F(RelayTest, SealedKeyIsBlockedOnlyAfterASecond) {
-  std::vector<Message> rows = Rows("aa");
-  rows[0].sealed_by = "g";
-  EXPECT_TRUE(Read<Sleep>(rows).idle);
-  EXPECT_TRUE(relay_.awaits_seals());
-  now_ += seconds(1);
-  EXPECT_EQ(Read<Settle>(rows).blocks.at(0).row.seq, 1);
+TEST_F(RelayTest, RetriesNeitherPauseNorCrowdOutFirstAttempts) {
+  const Numbers retries = Read(Rows(std::string(16, '.'), 1, /*failures=*/3));
+  EXPECT_THAT(retries, SizeIs(8));
+  EXPECT_THAT(Answer(retries, kDown), IsEmpty());
+  EXPECT_THAT(Read(Rows("abc", 20)), ElementsAre(20, 21, 22));
 }
 
-TEST_F(RelayTest, NewSealShortensTheIdlePauseForOneInterval) {
-  std::vector<Message> rows = Rows("a");
-  rows[0].sealed_by = "g";
-  EXPECT_EQ(4 * Read<Sleep>(rows).pause, Milliseconds(50));
+TEST_F(RelayTest, OnlyItsOwnFailuresMakeAMessageADeadLetter) {
+  Configure({.attempts_max = 3});
+  Page page = Rows("abcde", 1, /*failures=*/2);
+  page.rows[1].operation = Operation::kConfirm;
+  Read(page);
+  Answer({1, 2}, kRefused);
+  Answer({3}, kDown);
+  now_ += Milliseconds(1);
+  Answer({4}, kAccepted);
+  Answer({5}, kDown);
+  const Settlement& settlement = AwaitExchange().settlement;
+  const auto is_row = [](int64_t seq) {
+    return testing::Field(&Block::row, testing::Field(&RowId::seq, seq));
+  };
+  EXPECT_THAT(settlement.dead, ElementsAre(is_row(1), is_row(5)));
+  EXPECT_THAT(settlement.blocks, ElementsAre(is_row(2), is_row(3)));
+}
+
+TEST_F(RelayTest, APermanentRejectionIsRetriedHourlyOrIsADeadLetterAtOnce) {
+  const Receipt gone{.kind = Receipt::Kind::kRejected, .detail = "HTTP 410", .permanent = true};
+  Answer(Read(Rows("a")), gone);
+  EXPECT_EQ(AwaitExchange().settlement.blocks.at(0).pause, std::chrono::hours(1));
+  exchange_.reset();
+  Configure({.attempts_max = 9});
+  Answer(Read(Rows("a")), gone);
+  EXPECT_THAT(AwaitExchange().settlement.dead, SizeIs(1));
+}
+
+TEST_F(RelayTest, AFailedDeletionIsRepeatedBeforeTheNextRead) {
+  Answer(Read(Rows("a")), kAccepted);
+  exchange_.reset();
+  relay_->OnExchangeFailed(now_);
+  EXPECT_THAT(AwaitExchange().settlement.delivered, ElementsAre(LaneRow{{1, "m1"}, "a"}));
+}
+
+TEST_F(RelayTest, ANewSealShortensOnePollAndBlocksItsKeyAfterASecond) {
+  Page page = Rows("aa");
+  page.rows[0].sealed_by = "g";
+  EXPECT_THAT(Read(page), IsEmpty());
+  EXPECT_TRUE(met_seals_);
+  EXPECT_EQ(4 * Pause(), Milliseconds(50));
   now_ += Milliseconds(50);
-  EXPECT_EQ(Read<Sleep>(rows).pause, Milliseconds(50));
+  Read(page);
+  EXPECT_EQ(Pause(), Milliseconds(50));
+  EXPECT_TRUE(AwaitExchange().settlement.empty());
+  now_ += seconds(1);
+  Read(page);
+  EXPECT_EQ(AwaitExchange().settlement.blocks.at(0).row.seq, 1);
 }
 
 TEST_F(RelayTest, SlowEmptyReadsAreSpacedOut) {
-  Expect<ReadRows>(Woken{});
-  now_ += Milliseconds(200);
-  EXPECT_EQ(Expect<Sleep>(RowsRead{}).pause, Milliseconds(800));
+  Read({.scan = Milliseconds(200)});
+  EXPECT_EQ(Pause(), Milliseconds(800));
 }
 
-TEST_F(RelayTest, SlowPageIsSettledAndReadAgain) {
-  Read<SendWave>(Rows("aa"));
+TEST_F(RelayTest, OldRowsAreReadAgainBeforeTheyAreSent) {
+  Read(Rows("aa"));
   now_ += seconds(2);
-  Expect<Settle>(WaveSent{{kAccepted}});
-  Expect<ReadRows>(Settled{});
+  EXPECT_THAT(Answer({1}, kAccepted), IsEmpty());
+  EXPECT_THAT(Read(Rows("a", 2)), ElementsAre(2));
 }
 
 }  // namespace

@@ -4,7 +4,6 @@
 #include <librdkafka/rdkafka_mock.h>
 
 #include <algorithm>
-#include <future>
 
 #include "outbox/destinations/kafka_log.h"
 #include "tests/outbox/destinations/sample_batch.h"
@@ -101,19 +100,21 @@ TEST_F(KafkaMockTest, NothingStaysQueuedAfterAnOutage) {
   EXPECT_LE(StoredRecords(), attempts);
 }
 
-TEST_F(KafkaMockTest, InterruptEndsThisSendAndLaterOnes) {
+TEST_F(KafkaMockTest, AFailingRouteDelaysNoOtherMessage) {
+  settings_.routes = {"orders.*"};
+  rd_kafka_mock_topic_create(cluster_, "orders.leaderless", 1, 1);
+  rd_kafka_mock_partition_set_leader(cluster_, "orders.leaderless", 0, -1);
+  rd_kafka_mock_topic_set_error(cluster_, "orders.secret",
+                                RD_KAFKA_RESP_ERR_TOPIC_AUTHORIZATION_FAILED);
+  const Message hanging{.row = {9, "hanging"}, .key = "k", .route = "orders.leaderless"};
   const auto kafka = MakeValid(settings_);
-  ASSERT_EQ(SendBatch(*kafka, SampleBatch(1)).kinds, "D");
-  rd_kafka_mock_broker_set_down(cluster_, 1);
-  auto sending = std::async(std::launch::async, [&] { return SendBatch(*kafka, SampleBatch(2)); });
-  EXPECT_EQ(sending.wait_for(200ms), std::future_status::timeout);
-  kafka->Interrupt();
-  const Sent sent = sending.get();
-  EXPECT_EQ(sent.kinds, "UU");
-  EXPECT_EQ(sent.receipts.front().detail, "interrupted");
-  rd_kafka_mock_broker_set_up(cluster_, 1);
-  EXPECT_EQ(SendBatch(*kafka, SampleBatch(1)).kinds, "U");
-  EXPECT_EQ(StoredRecords(), 1);
+  kafka->Start(hanging);
+  std::vector<Message> batch = SampleBatch(4);
+  batch[1].route = "orders";
+  batch[2].route = "orders.secret";
+  batch[3].route = "payments";
+  EXPECT_EQ(SendBatch(*kafka, batch).kinds, "DDRR");
+  EXPECT_EQ(StoredRecords(), 2);
 }
 
 TEST(KafkaLogTest, WritesFiveLinesOfABurst) {

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "outbox/destinations/destination.h"
+#include "tests/outbox/destinations/send_all.h"
 #include "tests/support/wait.h"
 
 namespace assent::outbox {
@@ -41,10 +42,8 @@ struct Sent {
 };
 
 inline Sent SendBatch(Destination& destination, const std::vector<Message>& batch) {
-  std::vector<const Message*> pointers;
-  for (const Message& message : batch) pointers.push_back(&message);
   const auto start = std::chrono::steady_clock::now();
-  Sent sent{.receipts = destination.Send(pointers)};
+  Sent sent{.receipts = SendAll(destination, batch)};
   sent.took = std::chrono::steady_clock::now() - start;
   sent.kinds = KindsOf(sent.receipts);
   return sent;

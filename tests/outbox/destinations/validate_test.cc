@@ -54,6 +54,18 @@ TEST(ValidateTest, NamesEachProblemWithoutShowingSecrets) {
       {"timeout is 0 ms", kValidWebhook, [](S& s) { s.timeout = {}; }},
       {"topic does not apply", kValidWebhook, [](S& s) { s.topic = "t"; }},
       {"tls_ca_file", kValidWebhook, [](S& s) { s.tls_ca_file = "no-such-file"; }},
+      {"previous signing secret is", kValidWebhook, [](S& s) { s.previous_secret = "hidden"; }},
+      {"keep one", kValidWebhook, [](S& s) { s.authorization = "Bearer hidden"; }},
+      {"authorization is invalid", kValidWebhook,
+       [](S& s) { s.url = "http://h", s.authorization = "hidden\r"; }},
+      {"proxy is 'ftp://h'", kValidWebhook, [](S& s) { s.proxy = "ftp://u:hidden@h"; }},
+      {"routes does not apply", kValidWebhook, [](S& s) { s.routes = {"a"}; }},
+      {"routes contains 'a b*'", kValidKafka,
+       [](S& s) {
+         s.routes = {"*", "a b*"};
+       }},
+      {"routes contains 'a.*.b'", kValidRabbitMq, [](S& s) { s.routes = {"a.*.b"}; }},
+      {"proxy does not apply", kValidKafka, [](S& s) { s.proxy = "http://h"; }},
       {"use 2000 to", kValidKafka, [](S& s) { s.timeout = Milliseconds(1999); }},
       {"brokers is empty", kValidKafka, [](S& s) { s.brokers = {}; }},
       {"contains 'h'", kValidKafka, [](S& s) { s.brokers = {"h"}; }},
@@ -75,6 +87,20 @@ TEST(ValidateTest, NamesEachProblemWithoutShowingSecrets) {
     EXPECT_THAT(Validate(row.settings),
                 ElementsAre(AllOf(HasSubstr(row.expected), Not(HasSubstr("hidden")))));
   }
+}
+
+TEST(ValidateTest, RoutesLimitTheRoutingKeyThatAMessageOrItsKeyChooses) {
+  DestinationSettings settings = kValidRabbitMq;
+  const Message by_key{.key = "payments"};
+  const Message routed{.key = "payments", .route = "order.created"};
+  EXPECT_TRUE(CheckFields(by_key, settings).ok() && CheckFields(routed, settings).ok());
+  settings.routes = {"order.*"};
+  EXPECT_THAT(CheckFields(by_key, settings).message(), HasSubstr("'payments' is not allowed"));
+  EXPECT_TRUE(CheckFields(routed, settings).ok());
+  settings.routes = {};
+  settings.routing_key = "fixed";
+  EXPECT_TRUE(CheckFields(by_key, settings).ok());
+  EXPECT_FALSE(CheckFields(routed, settings).ok());
 }
 
 TEST(ValidateTest, AClientCertificateNeedsItsKeyButNoAuthority) {

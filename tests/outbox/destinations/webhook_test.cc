@@ -24,7 +24,7 @@ constexpr char kWebhookSecret[] = "whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw";
 TEST(WebhookSignatureTest, MatchesTheVectorOfStandardWebhooks) {
   const Message message{.row = {1, "msg_p5jXN8AQM9LWM0D4loKWxJek"},
                         .payload = R"({"test": 2432232314})"};
-  const auto request = MakeWebhookRequest(message, *DecodeWebhookSecret(kWebhookSecret),
+  const auto request = MakeWebhookRequest(message, {.secret = kWebhookSecret},
                                           std::chrono::system_clock::from_time_t(1614265330));
   EXPECT_THAT(request->headers, Contains(Pair("webhook-signature",
                                               "v1,g0hM9SsE+OTPJTGt/tmIKtSyZlE3uFJELVlNIOLJ1OE=")));
@@ -79,7 +79,7 @@ TEST_F(WebhookTest, SendsPayloadKeyAndHeaders) {
   EXPECT_TRUE(requests[0].body == batch[0].payload);
   EXPECT_EQ(requests[0].get_header_value("webhook-id"), "id-0");
   // cpp-httplib decodes header values.
-  EXPECT_THAT(MakeWebhookRequest(batch[0], "key", {})->headers,
+  EXPECT_THAT(MakeWebhookRequest(batch[0], settings_, {})->headers,
               Contains(Pair("assent-key", "a%20b%2F%C3%A4%0A")));
   EXPECT_TRUE(requests[0].has_header("assent-key"));
   EXPECT_EQ(requests[0].get_header_value("traceparent"), "00-1");
@@ -130,8 +130,8 @@ TEST_F(WebhookTest, RejectsBadHeadersUnsent) {
 TEST_F(WebhookTest, ClassifiesStatuses) {
   const std::pair<std::string, std::vector<int>> classes[] = {
       {"D", {200, 201, 202, 204, 299}},
-      {"R", {400, 409, 410, 413, 422, 500, 501}},
-      {"U", {301, 302, 307, 308, 401, 403, 404, 405, 407, 408, 429, 502, 503, 504}}};
+      {"R", {400, 404, 409, 410, 413, 422, 500, 501}},
+      {"U", {301, 302, 307, 308, 401, 403, 405, 407, 408, 429, 502, 503, 504}}};
   size_t count = 0;
   for (const auto& [kind, statuses] : classes) {
     for (const int status : statuses) {
@@ -139,6 +139,7 @@ TEST_F(WebhookTest, ClassifiesStatuses) {
       EXPECT_EQ(sent.kinds, kind) << status;
       EXPECT_THAT(sent.receipts[0].detail, HasSubstr(kind == "D" ? "" : std::to_string(status)));
       EXPECT_EQ(sent.receipts[0].retry_after, status == 429 ? 1s : 0s);
+      EXPECT_EQ(sent.receipts[0].permanent, status == 410);
       EXPECT_EQ(receiver_.requests().size(), ++count) << "a redirect was followed";
     }
   }
@@ -176,21 +177,38 @@ TEST_F(WebhookTest, KeepsConcurrencyRequestsInFlightAndReusesConnections) {
   EXPECT_EQ(ports.size(), 4u);
 }
 
-TEST_F(WebhookTest, ThrottlingEndsTheBatch) {
-  const Sent sent = Send(BatchWith(100, {{"x-status", "429"}, {"x-retry-after", "3"}}));
-  EXPECT_EQ(sent.kinds, std::string(100, 'U'));
-  EXPECT_EQ(sent.receipts.back().retry_after, 3s);
-  EXPECT_EQ(receiver_.requests().size(), 4u);
+TEST_F(WebhookTest, AnErrorKeepsTheStartOfItsBodyAndItsRetryAfter) {
+  const Receipt receipt =
+      Send(BatchWith(1, {{"x-status", "500"}, {"x-retry-after", "3"}, {"x-bytes", "2000"}}))
+          .receipts[0];
+  EXPECT_EQ(receipt.detail, "HTTP status 500");
+  EXPECT_EQ(receipt.response, std::string(900, 'x'));
+  EXPECT_EQ(receipt.retry_after, 3s);
 }
 
-TEST_F(WebhookTest, FailuresInARowEndTheBatchButOneDoesNot) {
-  settings_.concurrency = 1;
-  std::vector<Message> batch = BatchWith(8, {{"x-status", "502"}});
-  batch[1].headers = batch[7].headers = {};
-  const Sent sent = Send(batch);
-  EXPECT_EQ(sent.kinds, "UDUUUUUU");
-  EXPECT_EQ(sent.receipts.back().detail, "not sent after: HTTP status 502");
-  EXPECT_EQ(receiver_.requests().size(), 5u);
+TEST_F(WebhookTest, SignsWithBothSecretsAndAuthorizesMessagesAndTries) {
+  settings_.previous_secret = "whsec_" + std::string(32, 'A');
+  settings_.authorization = "Bearer hidden";
+  ASSERT_EQ(Send(SampleBatch(1)).kinds, "D");
+  ASSERT_TRUE(MakeTryClient(settings_)->Post({.operation = Operation::kTry, .payload = "1"}).ok());
+  ASSERT_EQ(receiver_.requests().size(), 2U);
+  for (const httplib::Request& request : receiver_.requests()) {
+    const auto by = [&](const std::string& secret) {
+      return SignWebhook(*DecodeWebhookSecret(secret), request.get_header_value("webhook-id"),
+                         request.get_header_value("webhook-timestamp"), request.body);
+    };
+    EXPECT_EQ(request.get_header_value("webhook-signature"),
+              by(settings_.secret) + " " + by(settings_.previous_secret));
+    EXPECT_EQ(request.get_header_value("Authorization"), "Bearer hidden");
+  }
+}
+
+TEST_F(WebhookTest, RejectsARouteAndATombstoneUnsent) {
+  std::vector<Message> batch = SampleBatch(2);
+  batch[0].route = "elsewhere";
+  batch[1].tombstone = true;
+  EXPECT_EQ(Send(batch).kinds, "RR");
+  EXPECT_EQ(receiver_.requests().size(), 0U);
 }
 
 TEST_F(WebhookTest, OneHangingMessageDoesNotFailTheOthers) {
@@ -203,19 +221,13 @@ TEST_F(WebhookTest, OneHangingMessageDoesNotFailTheOthers) {
   EXPECT_THAT(sent.receipts[0].detail, HasSubstr("timed out"));
 }
 
-TEST_F(WebhookTest, AHangingEndpointCostsAFewTimeouts) {
-  settings_.timeout = 200ms;
-  EXPECT_EQ(Send(BatchWith(500, {{"x-hang", "1"}})).kinds, std::string(500, 'U'));
-  EXPECT_LE(receiver_.requests().size(), 8u);
-}
-
-TEST_F(WebhookTest, ARefusedConnectionEndsTheBatchAndShowsNoCredentials) {
+TEST_F(WebhookTest, ARefusedConnectionShowsNoCredentials) {
   settings_.concurrency = 1;
   settings_.url = "http://hidden:hidden@127.0.0.1:" + std::to_string(test_support::PickFreePort()) +
                   "/in?token=hidden";
   const Sent sent = Send(SampleBatch(2));
   EXPECT_EQ(sent.kinds, "UU");
-  EXPECT_THAT(sent.receipts[1].detail, HasSubstr("not sent after: Failed to connect"));
+  EXPECT_THAT(sent.receipts[1].detail, HasSubstr("Failed to connect"));
   EXPECT_THAT(sent.receipts[1].detail, Not(HasSubstr("hidden")));
 }
 
@@ -229,18 +241,25 @@ TEST_F(WebhookTest, IgnoresTheProxyOfTheEnvironment) {
   EXPECT_EQ(proxy.requests().size(), 0u);
 }
 
-TEST_F(WebhookTest, InterruptEndsThisSendAndLaterOnes) {
+TEST_F(WebhookTest, UsesTheConfiguredProxyWhateverTheEnvironmentSays) {
+  const WebhookReceiver proxy;
+  settings_.proxy = "http://127.0.0.1:" + proxy.port();
+  setenv("no_proxy", "*", 1);
+  EXPECT_EQ(Send(SampleBatch(1)).kinds, "D");
+  unsetenv("no_proxy");
+  EXPECT_EQ(proxy.requests().at(0).target, settings_.url);
+  EXPECT_EQ(receiver_.requests().size(), 0U);
+}
+
+TEST_F(WebhookTest, AnOutcomeDoesNotWaitForAHangingMessage) {
+  std::vector<Message> batch = SampleBatch(2);
+  batch[0].headers = {{"x-hang", "1"}};
   const auto webhook = MakeValid(settings_);
-  auto sending = std::async(std::launch::async, [&] {
-    return SendBatch(*webhook, BatchWith(6, {{"x-hang", "1"}}));
-  });
-  EXPECT_TRUE(receiver_.AwaitRequests(4));
-  webhook->Interrupt();
-  const Sent sent = sending.get();
-  EXPECT_EQ(sent.kinds, "UUUUUU");
-  EXPECT_EQ(sent.receipts.front().detail, "interrupted");
-  EXPECT_EQ(SendBatch(*webhook, SampleBatch(1)).kinds, "U");
-  EXPECT_EQ(receiver_.requests().size(), 4u);
+  for (const Message& message : batch) webhook->Start(message);
+  std::vector<Outcome> outcomes;
+  while (outcomes.empty()) outcomes = webhook->Wait(MonotonicTime::max());
+  ASSERT_EQ(outcomes.size(), 1U);
+  EXPECT_EQ(outcomes[0].message, &batch[1]);
 }
 
 TEST_F(WebhookTest, VerifiesTlsAndShowsAClientCertificate) {

@@ -1,6 +1,6 @@
 # The same tests, compiled once and run on every database.
 add_library(assent_outbox_store_tests OBJECT
-  fixture.cc inbox_test.cc publish_test.cc setup_test.cc store_test.cc)
+  blocks_test.cc fields_test.cc fixture.cc inbox_test.cc publish_test.cc setup_test.cc store_test.cc)
 target_link_libraries(assent_outbox_store_tests
   PUBLIC assent::outbox_store assent::adapters assent::test_support GTest::gmock PRIVATE assent::warnings)
 

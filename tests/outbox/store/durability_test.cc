@@ -38,7 +38,7 @@ class OutboxDurability : public testing::Test {
       Must(server_->Execute("SET GLOBAL innodb_flush_log_at_trx_commit = 0"));
       app.Send(kNull, "order");
       Must(server_->Execute("SET GLOBAL innodb_flush_log_at_trx_commit = 1"));
-      EXPECT_EQ(Must(store->Read("events", 10, /*retries=*/true)).size(), count);
+      EXPECT_EQ(Must(store->Read("events", {.rows_max = 10})).rows.size(), count);
     }
     server_->Kill9();
     Must(server_->Start());

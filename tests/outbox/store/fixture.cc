@@ -1,5 +1,6 @@
 #include "tests/outbox/store/fixture.h"
 
+#include <algorithm>
 #include <atomic>
 
 #include "adapters/make_resource_manager.h"
@@ -78,6 +79,15 @@ Reply App::Publish(const Value& destination, const Value& key, const Value& payl
   return Try(CallOf(postgres_, cast ? "assent_publish($1, $2, $3::bytea, $4)"
                                     : "assent_publish($1, $2, $3, $4)"),
              {destination, key, payload, headers});
+}
+
+Reply App::PublishMessage(const Value& key, const Value& payload, const Values& fields) {
+  Values arguments = {key, payload, kNull, kNull, kNull, kNull, false};
+  std::ranges::copy(fields, arguments.begin() + 2);
+  return Alone([&] {
+    return Try(CallOf(postgres_, "assent_publish_message('events', $1, $2, $3, $4, $5, $6, $7)"),
+               arguments);
+  });
 }
 
 Reply App::Step(const Value& consumer, const Value& id, const Value& operation) {
@@ -191,7 +201,37 @@ adapters::Statement Outbox::SealStatement(const std::string& gtrid) const {
 }
 
 std::vector<Message> Outbox::Read(const std::string& destination, size_t limit) {
-  return Must(store_->Read(destination, limit));
+  return Must(store_->Read(destination, {.rows_max = limit, .due_lanes_max = 16})).rows;
+}
+
+void Outbox::Delete(const std::string& destination, const std::vector<RowId>& rows) {
+  Settlement settlement;
+  for (const RowId& row : rows) settlement.delivered.push_back({row});
+  Must(store_->Settle(destination, settlement));
+}
+
+void Outbox::Deliver(const std::vector<Message>& messages) {
+  Settlement settlement;
+  for (const Message& one : messages) settlement.delivered.push_back({one.row, one.lane()});
+  Must(store_->Settle("events", settlement));
+}
+
+void Outbox::AddBlocks(const std::string& destination, std::vector<Block> blocks) {
+  Must(store_->Settle(destination, {.blocks = std::move(blocks)}));
+}
+
+Block Outbox::BlockOf(const Message& message, Milliseconds pause) {
+  return {.row = message.row,
+          .lane = message.lane(),
+          .failures = 3,
+          .pause = pause,
+          .reason = "HTTP 400"};
+}
+
+void Outbox::Downgrade() {
+  app_->Run("ALTER TABLE #blocks RENAME COLUMN head_id TO id");
+  app_->Run("ALTER TABLE #destinations DROP kind, DROP routes");
+  store_ = OpenStore(options_);
 }
 
 Strings Outbox::Payloads(const std::string& destination) {

@@ -57,6 +57,8 @@ class App {
   // Calls assent_publish or assent_step in the current transaction.
   Reply Publish(const Value& destination, const Value& key, const Value& payload,
                 const Value& headers = kNull);
+  // Calls assent_publish_message for "events", with the arguments from `headers` on.
+  Reply PublishMessage(const Value& key, const Value& payload, const Values& fields);
   Reply Step(const Value& consumer, const Value& id, const Value& operation);
   // Runs `call` in a transaction of its own, which commits unless the call fails.
   template <typename Call>
@@ -114,6 +116,12 @@ class Outbox : public ::testing::TestWithParam<std::string> {
   adapters::Statement SealStatement(const std::string& gtrid) const;
   std::vector<Message> Read(const std::string& destination = "events", size_t limit = 500);
   Strings Payloads(const std::string& destination = "events");
+  void Delete(const std::string& destination, const std::vector<RowId>& rows);
+  void Deliver(const std::vector<Message>& messages);
+  void AddBlocks(const std::string& destination, std::vector<Block> blocks);
+  static Block BlockOf(const Message& message, Milliseconds pause);
+  // Gives the tables the columns of 0.4.0, and opens another store.
+  void Downgrade();
   // A table with the column n, from 1 to `count` (at most a million).
   std::string Numbers(int count) const;
 

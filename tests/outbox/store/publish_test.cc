@@ -101,7 +101,7 @@ TEST_P(Outbox, PublishRefusesInvalidMessages) {
     cases.push_back({.state = "22023", .says = "invalid", .headers = text});
   }
   for (const std::string& name :
-       Strings{"", "a b", "a:", "a\\n", "é", "a_b", std::string(65, 'a')}) {
+       Strings{"", "a b", "a:", "a\\n", "é", "a/b", std::string(65, 'a')}) {
     cases.push_back(
         {.state = "22023", .says = "invalid header name", .headers = header(name, "v")});
   }
@@ -220,7 +220,7 @@ TEST_P(Outbox, ASealCoversAllMessagesOfItsBranch) {
   EXPECT_EQ(messages.at(0).sealed_by, "");
   EXPECT_EQ(messages.at(1).sealed_by, branch.gtrid());
   EXPECT_EQ(messages.at(2).sealed_by, branch.gtrid());
-  EXPECT_EQ(Must(store_->List("events", /*blocked=*/true, 10)).size(), 2u);
+  EXPECT_EQ(Must(store_->List("events", Listing::kStuck, 10)).size(), 2u);
   const std::vector<Seal> seals = Must(store_->ListSeals("", 10));
   ASSERT_EQ(seals.size(), 1u);
   EXPECT_EQ(seals[0].gtrid, branch.gtrid());

@@ -17,7 +17,8 @@ TEST_P(Outbox, TheProbeReportsEachPartOnlyWhenItIsComplete) {
   const adapters::ConnectOptions empty = NewDatabase();
   const auto resource = Resource(empty);
   EXPECT_FALSE(Must(resource->Probe()).has_inbox);
-  EXPECT_EQ(OpenStore(empty)->Read("events", 1).status().code(), Code::kFailedPrecondition);
+  EXPECT_EQ(OpenStore(empty)->Read("events", {.rows_max = 1}).status().code(),
+            Code::kFailedPrecondition);
   Install(empty, Part::kInbox);
   EXPECT_TRUE(Must(resource->Probe()).has_inbox);
 
@@ -127,7 +128,8 @@ TEST_P(Outbox, AnApplicationNeedsOnlyTheRoutines) {
 
 TEST_P(Outbox, TheAgentsGrantsSufficeAndDoNotCountAsTablePrivileges) {
   const adapters::ConnectOptions user = NewUser("agent");
-  EXPECT_EQ(OpenStore(user)->Read("events", 1).status().code(), Code::kPermissionDenied);
+  EXPECT_EQ(OpenStore(user)->Read("events", {.rows_max = 1}).status().code(),
+            Code::kPermissionDenied);
   app_->Run("CREATE TABLE orders (id int)");
   for (const Part part : {Part::kOutbox, Part::kInbox}) {
     for (const std::string& sql : AgentGrants(server_->kind(), part, user.user)) app_->Run(sql);
@@ -155,10 +157,10 @@ TEST_P(Outbox, TheAgentsGrantsSufficeAndDoNotCountAsTablePrivileges) {
   }
   agent->Run("COMMIT");
   EXPECT_THAT(Payloads(), ElementsAre("try", "p"));
-  Must(store_->AddBlocks("events", {{.row = row, .lane = row.id, .reason = ""}}));
+  AddBlocks("events", {{.row = row, .lane = row.id, .reason = ""}});
   EXPECT_EQ(Must(store_->Unblock("events")), 1);
   EXPECT_EQ(Must(store_->Release("g")), 2);
-  Must(store_->Delete("events", {row}));
+  Delete("events", {row});
   Must(store_->CancelTries("events", {}));
   EXPECT_FALSE(Must(store_->PruneOutbox()));
   EXPECT_FALSE(Must(store_->PruneInbox(kHour)));
@@ -201,7 +203,8 @@ TEST_P(Outbox, AnOpenSessionFailsWhenTheServerBecomesReadOnly) {
     Must(server_->Execute("SELECT pg_reload_conf()"));
   };
   set_read_only("on");
-  EXPECT_TRUE(test_support::WaitUntil([&] { return !store_->Read("events", 1).ok(); }));
+  EXPECT_TRUE(
+      test_support::WaitUntil([&] { return !store_->Read("events", {.rows_max = 1}).ok(); }));
   EXPECT_EQ(resource_->OpenSqlSession().status().code(), Code::kUnavailable);
   set_read_only("off");
   EXPECT_TRUE(test_support::WaitUntil([&] { return resource_->OpenSqlSession().ok(); }));

@@ -6,24 +6,16 @@ namespace {
 
 using adapters::Decision;
 
-Block BlockOf(const Message& message, Milliseconds pause) {
-  return {.row = message.row,
-          .lane = message.lane(),
-          .failures = 3,
-          .pause = pause,
-          .reason = "HTTP 400"};
-}
-
 TEST_P(Outbox, DeleteMatchesTheDestinationTheNumberAndTheId) {
   for (const char* payload : {"a", "b", "c"}) app_->Send("k", payload);
   const std::vector<Message> messages = Read();
   EXPECT_EQ(Read("events", 2).size(), 2u);
-  Must(store_->Delete("events", {}));
-  Must(store_->Delete("other", {messages[0].row}));
-  Must(store_->Delete("events", {{messages[0].row.seq, messages[1].row.id},
-                                 messages[2].row,
-                                 messages[2].row,
-                                 {.seq = 999, .id = "\"'"}}));
+  Delete("events", {});
+  Delete("other", {messages[0].row});
+  Delete("events", {{messages[0].row.seq, messages[1].row.id},
+                    messages[2].row,
+                    messages[2].row,
+                    {.seq = 999, .id = "\"'"}});
   EXPECT_THAT(Payloads(), ElementsAre("a", "b"));
 }
 
@@ -49,23 +41,18 @@ TEST_P(Outbox, ALargeDeletionFollowsTheSameRules) {
   neighbor.Execute(PublishStatement("k", "prepared"));
   neighbor.Prepare();
   const int64_t waits = lock_waits();
-  Must(store_->Delete("other", rows));
+  Delete("other", rows);
   EXPECT_EQ(Read().size(), 500u);
   std::swap(rows[0].id, rows[1].id);
-  Must(store_->Delete("events", rows));
+  Delete("events", rows);
   EXPECT_EQ(Read().size(), 2u);
   EXPECT_EQ(lock_waits(), waits);
 
-  rows = fill();
-  Must(store_->AddBlocks("events", {BlockOf(Read().at(0), {})}));
-  Must(store_->Delete("events", rows));
-  EXPECT_THAT(Read(), IsEmpty());
-  EXPECT_EQ(app_->Run("SELECT COUNT(*) FROM #blocks"), "0");
-
+  Delete("events", {Read().at(0).row, Read().at(1).row});
   rows = fill();
   app_->Run("BEGIN");
   app_->Run("SELECT 1 FROM #outbox WHERE seq = $1 FOR UPDATE", {rows[7].seq});
-  Must(store_->Delete("events", rows));
+  Delete("events", rows);
   app_->Run("ROLLBACK");
   ASSERT_EQ(Read().size(), 1u);
   EXPECT_EQ(Read().at(0).row, rows[7]);
@@ -82,7 +69,7 @@ TEST_P(Outbox, ReadReturnsAPrefixWithinItsByteBudget) {
     sizes.push_back(messages.size());
     for (const Message& message : messages) {
       received.push_back(message.payload);
-      Must(store_->Delete("events", {message.row}));
+      Delete("events", {message.row});
     }
   }
   EXPECT_THAT(sizes, ElementsAre(3, 2, 2));
@@ -109,61 +96,6 @@ TEST_P(Outbox, ShortAndLongPayloadsAreReadInEveryWay) {
   }
 }
 
-TEST_P(Outbox, ABlockHidesItsLaneUntilItExpires) {
-  app_->Send("k", "k1");
-  app_->Send(kNull, "alone");
-  app_->Send("k", "k2");
-  app_->Send("K", "other key");
-  app_->Send(kNull, "also alone");
-  const std::vector<Message> messages = Read();
-  Block verbose = BlockOf(messages[1], kHour);
-  verbose.reason = std::string("\xff\0", 2) + std::string(5000, 'r');
-  Must(store_->AddBlocks("events",
-                         {BlockOf(messages[0], {}), BlockOf(messages[0], kHour), verbose}));
-  EXPECT_THAT(Payloads(), ElementsAre("other key", "also alone"));
-  EXPECT_EQ(Must(store_->Survey()).at(0).blocked_keys, 2);
-  const std::vector<Listed> blocking = Must(store_->List("events", /*blocked=*/true, 10));
-  ASSERT_EQ(blocking.size(), 2u);
-  EXPECT_EQ(blocking[0].blocked_by, "HTTP 400");
-  EXPECT_EQ(blocking[1].blocked_by, verbose.reason.substr(0, 1024));
-
-  Must(store_->AddBlocks("events", {BlockOf(messages[0], Milliseconds(50))}));
-  EXPECT_TRUE(test_support::WaitUntil([&] { return Read().size() == 4; }));
-  EXPECT_EQ(Must(store_->Unblock("events")), 2);
-  std::vector<int> failures;
-  for (const Message& message : Read()) failures.push_back(message.failures);
-  EXPECT_THAT(failures, ElementsAre(3, 3, 3, 0, 0));
-  EXPECT_EQ(Must(store_->Read("events", 10, /*retries=*/false)).size(), 2u);
-
-  Must(store_->Delete("events", {messages[2].row}));
-  EXPECT_EQ(app_->Run("SELECT COUNT(*) FROM #blocks"), "2");
-  Must(store_->Delete("events", {messages[0].row, messages[1].row}));
-  EXPECT_EQ(app_->Run("SELECT COUNT(*) FROM #blocks"), "0");
-}
-
-TEST_P(Outbox, ABlockWhoseRowIsGoneHasNoEffectAndIsPruned) {
-  app_->Send("k", "gone");
-  app_->Send("k", "next");
-  app_->Send("stuck", "stuck");
-  const std::vector<Message> messages = Read();
-  Must(store_->Delete("events", {messages[0].row}));
-  std::vector<Block> blocks = {BlockOf(messages[0], kHour), BlockOf(messages[2], kHour)};
-  for (int i = 0; i < kBatchRows; ++i) {
-    blocks.push_back(blocks[0]);
-    blocks.back().lane = std::to_string(i);
-  }
-  Must(store_->AddBlocks("events", blocks));
-  EXPECT_EQ(app_->Run("SELECT COUNT(*) FROM #blocks"), std::to_string(blocks.size()));
-  EXPECT_THAT(Payloads(), ElementsAre("next"));
-  EXPECT_EQ(Read().at(0).failures, 0);
-  EXPECT_EQ(Must(store_->Survey()).at(0).blocked_keys, 1);
-
-  app_->Run("UPDATE #keys SET used_ms = 0 WHERE msg_key = 'k'");
-  while (Must(store_->PruneOutbox())) continue;
-  EXPECT_EQ(app_->Run("SELECT COUNT(*) FROM #blocks"), "1");
-  EXPECT_EQ(app_->Run("SELECT COUNT(*) FROM #keys"), "1");
-}
-
 TEST_P(Outbox, ATryBecomesAConfirmOnlyIfItsBranchCommits) {
   const std::string body("\0\xff body", 7);
   const RowId confirmed = Must(store_->InsertTry("payments", "reserve", body));
@@ -184,8 +116,11 @@ TEST_P(Outbox, ATryBecomesAConfirmOnlyIfItsBranchCommits) {
   aborting.Prepare();
   aborting.End(Decision::kAbort);
 
+  EXPECT_THAT(Must(store_->CancelNow("payments", {confirmed})), IsEmpty());
   Must(store_->CancelTries("payments", kHour));
   EXPECT_THAT(Payloads("payments"), ElementsAre(body));
+  EXPECT_THAT(Must(store_->CancelNow("payments", {aborted})), ElementsAre(aborted));
+  EXPECT_THAT(Payloads("payments"), ElementsAre(body, "aborted"));
   Must(store_->CancelTries("payments", {}));
   const std::vector<Message> rows = Read("payments");
   ASSERT_EQ(rows.size(), 3u);
@@ -230,10 +165,13 @@ TEST_P(Outbox, APreparedBranchBlocksNoCallOfTheStore) {
 
   const std::vector<Message> messages = Read();
   ASSERT_EQ(messages.size(), 2u);
-  Must(store_->AddBlocks("events", {BlockOf(messages[0], kHour)}));
+  AddBlocks("events", {BlockOf(messages[0], kHour)});
   EXPECT_EQ(Must(store_->Unblock("events")), 1);
-  Must(store_->Delete("events", {messages[0].row, messages[1].row}));
-  Must(store_->Delete("payments", {held}));
+  EXPECT_EQ(Read().size(), 2u);
+  Deliver(messages);
+  EXPECT_THAT(Read(), IsEmpty());
+  Delete("payments", {held});
+  EXPECT_THAT(Must(store_->CancelNow("payments", {held})), ElementsAre(held));
   Must(store_->CancelTries("payments", {}));
   EXPECT_THAT(Payloads("payments"), ElementsAre("abandoned"));
   EXPECT_FALSE(Must(store_->PruneOutbox()));
@@ -244,7 +182,7 @@ TEST_P(Outbox, APreparedBranchBlocksNoCallOfTheStore) {
   EXPECT_EQ(Must(store_->Release("old")), 2);
   EXPECT_EQ(Must(store_->Release(branch.gtrid())), 0);
   EXPECT_EQ(Must(store_->Survey()).at(1).messages, 2);
-  EXPECT_EQ(Must(store_->List("payments", /*blocked=*/false, 9)).at(0).message.operation,
+  EXPECT_EQ(Must(store_->List("payments", Listing::kUndelivered, 9)).at(0).message.operation,
             Operation::kOpen);
   Must(store_->InsertTry("payments", "reserve", "new"));
   EXPECT_TRUE(Must(store_->SetPaused("events", true)));
@@ -273,7 +211,7 @@ TEST_P(Outbox, AnOperatorCanInspectPauseAndRemoveADestination) {
   EXPECT_TRUE(survey[1].paused);
   EXPECT_EQ(survey[1].messages, 2);
   EXPECT_EQ(survey[1].oldest_age / kHour, 1);
-  const Listed listed = Must(store_->List("events", /*blocked=*/false, 1)).at(0);
+  const Listed listed = Must(store_->List("events", Listing::kUndelivered, 1)).at(0);
   EXPECT_EQ(listed.payload_bytes, 5);
   EXPECT_EQ(listed.age / kHour, 1);
   EXPECT_EQ(listed.message.payload, "");
@@ -315,6 +253,33 @@ int64_t ReadsSoFar(SqlSession& session, bool postgres) {
   return reads;
 }
 
+TEST_P(Outbox, TheBacklogOfABlockedKeyIsScannedOnlyUntilItIsParked) {
+  app_->Run(
+      "INSERT INTO #outbox (created_ms, payload_bytes, destination, id, token, operation, action,"
+      " msg_key, headers, payload) SELECT 0, 1, 'events', CONCAT(n), 't', 'message', '', 'stuck',"
+      " '', 'p' FROM " +
+      Numbers(20'000));
+  AddBlocks("events", {BlockOf(Read().at(0), kHour)});
+  app_->Send("other", "wanted");
+  for (int i = 0; i < 10; ++i) EXPECT_THAT(Payloads(), ElementsAre("wanted"));
+  EXPECT_EQ(app_->Run("SELECT COUNT(*) FROM #outbox WHERE destination = 'events'"), "1");
+  if (postgres()) app_->Run("VACUUM #outbox");
+
+  auto owned = Must(resource_->OpenSqlSession());
+  SqlSession& session = *owned;
+  store_ = MakeStore(server_->kind(), std::move(owned));
+  session.Run("BEGIN", {});
+  const auto expect_cheap = [&, before = ReadsSoFar(session, postgres())] {
+    EXPECT_LT(ReadsSoFar(session, postgres()) - before, 100);
+  };
+  EXPECT_THAT(Payloads(), ElementsAre("wanted"));
+  Must(store_->Unblock("events"));
+  EXPECT_THAT(Payloads(), ElementsAre("p", "wanted"));
+  expect_cheap();
+  session.Run("COMMIT", {});
+  EXPECT_EQ(Must(store_->Survey()).at(0).messages, 20'001);
+}
+
 TEST_P(Outbox, TheRelaysWorkDoesNotGrowWithTheBacklog) {
   const std::string analyze = postgres() ? "ANALYZE #outbox" : "ANALYZE TABLE #outbox";
   if (!postgres()) app_->Run("ALTER TABLE #outbox STATS_AUTO_RECALC = 0");
@@ -349,10 +314,10 @@ TEST_P(Outbox, TheRelaysWorkDoesNotGrowWithTheBacklog) {
     const std::vector<Message> batch = Read("bulk", 10);
     ASSERT_EQ(batch.size(), 10u);
     expect_cheap("reading");
-    Must(store_->AddBlocks("bulk", {BlockOf(batch[0], kHour)}));
+    AddBlocks("bulk", {BlockOf(batch[0], kHour)});
     EXPECT_EQ(Read("bulk", 10).at(0).row, batch[1].row);
     expect_cheap("reading past a block");
-    Must(store_->Delete("bulk", {batch[0].row, batch[1].row}));
+    Must(store_->Settle("bulk", {.delivered = {{batch[0].row, batch[0].lane()}, {batch[1].row}}}));
     expect_cheap("deleting");
     const RowId row = Must(store_->InsertTry("bulk", "reserve", ""));
     const adapters::Statement confirm = store_->StatementsOfTry(row, "g").confirm;

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <chrono>
 #include <iostream>
+#include <iterator>
+#include <optional>
 #include <utility>
 
 namespace assent::simulation {
@@ -22,6 +24,8 @@ OutboxSimulation::Met& OutboxSimulation::Met::operator+=(const Met& other) {
   delivered += other.delivered;
   duplicates += other.duplicates;
   blocks += other.blocks;
+  parked += other.parked;
+  dead += other.dead;
   crashes += other.crashes;
   late_commits += other.late_commits;
   return *this;
@@ -29,6 +33,8 @@ OutboxSimulation::Met& OutboxSimulation::Met::operator+=(const Met& other) {
 
 std::string OutboxSimulation::Run() {
   calm_at_ = now_ + Milliseconds(kFaultsMs);
+  parks_ = Chance(70);
+  attempts_max_ = Chance(30) ? 3 : 0;
   for (int i = 0; i < 120; ++i) After(Draw(kFaultsMs), [this] { Publish(); });
   for (int i = 0; i < 6; ++i) After(Draw(kFaultsMs), [this] { InjectFault(); });
   Restart(0);
@@ -68,7 +74,8 @@ void OutboxSimulation::Publish() {
   for (int count = 1 + Draw(2); count > 0; --count) {
     const int64_t seq = std::ssize(facts_) + 1;
     facts_[seq] = {.message = {.row = {seq, "m" + std::to_string(seq)}, .key = key},
-                   .poison = Draw(149) == 0};
+                   .poison = Draw(key ? 149 : 19) == 0};
+    if (!key && Chance(50)) facts_[seq].message.operation = outbox::Operation::kCancel;
     rows.push_back(seq);
   }
   After(Draw(400), [this, rows, key] {
@@ -97,81 +104,128 @@ void OutboxSimulation::Commit(const std::vector<int64_t>& rows, bool distributed
   }
 }
 
-std::vector<outbox::Message> OutboxSimulation::Read(const outbox::ReadRows& action) const {
-  std::vector<outbox::Message> rows;
-  for (auto seq = table_.begin(); seq != table_.end() && rows.size() < action.limit; ++seq) {
+// As Store::Read does it.
+outbox::Page OutboxSimulation::Read(const outbox::ReadRequest& request) {
+  outbox::Page page{.has_blocks = !blocks_.empty(), .scan = Milliseconds(Fault(10) ? 300 : 1)};
+  ReadDueLanes(request, page);
+  size_t taken = 0;
+  for (auto seq = table_.begin(); seq != table_.end() && taken < request.rows_max; ++seq) {
     const outbox::Message& message = facts_.at(*seq).message;
-    const auto blocked = blocks_.find(message.lane());
-    const bool has_block =
-        blocked != blocks_.end() && table_.contains(blocked->second.block.row.seq);
-    if (has_block && (now_ < blocked->second.until || !action.retries)) continue;
-    rows.push_back(message);
-    if (has_block) rows.back().failures = blocked->second.block.failures;
+    if (parked_.contains(*seq)) continue;
+    if (blocks_.contains(message.lane())) {
+      if (parks_) met_.parked += parked_.insert(*seq).second ? 1 : 0;
+    } else if (std::ranges::count(request.busy, message.lane()) == 0) {
+      page.rows.push_back(message);
+      ++taken;
+    }
   }
-  return rows;
+  page.more = page.more || taken == request.rows_max;
+  return page;
 }
 
-void OutboxSimulation::Apply(const outbox::Settle& settle) {
-  for (const outbox::RowId& row : settle.delivered) {
-    if (!facts_[row.seq].arrived) Fail("lost", row.seq);
-    table_.erase(row.seq);
+void OutboxSimulation::ReadDueLanes(const outbox::ReadRequest& request, outbox::Page& page) {
+  std::multimap<MonotonicTime, outbox::Block> due;
+  for (const auto& [lane, blocked] : blocks_) {
+    if (blocked.until <= now_ && std::ranges::count(request.busy, lane) == 0)
+      due.emplace(blocked.until, blocked.block);
   }
-  for (const outbox::Block& block : settle.blocks)
-    blocks_[block.lane] = {block, now_ + block.pause};
-  met_.blocks += settle.blocks.size();
+  while (due.size() > request.due_lanes_max) due.erase(std::prev(due.end()));
+  for (const auto& [until, block] : due) {
+    std::vector<int64_t> rows;
+    std::ranges::copy_if(commit_order_[block.lane], std::back_inserter(rows),
+                         [this](int64_t seq) { return parked_.contains(seq); });
+    if (rows.empty() && table_.contains(block.row.seq)) rows = {block.row.seq};
+    if (rows.empty()) blocks_.erase(block.lane);
+    for (const int64_t seq : rows) {
+      page.more = true;
+      page.rows.push_back(facts_.at(seq).message);
+      if (seq != rows.front() || seq != block.row.seq || block.failures == 0) continue;
+      page.rows.back().failures = block.failures;
+      break;
+    }
+  }
+}
+
+void OutboxSimulation::Apply(const outbox::Settlement& settlement) {
+  const auto remove = [this](int64_t seq) { return table_.erase(seq) + parked_.erase(seq) > 0; };
+  for (const auto& [row, lane] : settlement.delivered) {
+    if (!facts_[row.seq].arrived) Fail("lost", row.seq);
+    remove(row.seq);
+  }
+  for (const outbox::Block& block : settlement.dead) {
+    Fact& fact = facts_[block.row.seq];
+    if (fact.message.operation != outbox::Operation::kMessage || attempts_max_ == 0 ||
+        block.failures < attempts_max_) {
+      Fail("skipped", block.row.seq);
+    }
+    fact.dead = true;
+    met_.dead += remove(block.row.seq) ? 1 : 0;
+  }
+  for (const outbox::Block& block : settlement.blocks) {
+    if (parks_ || block.failures > 0) blocks_[block.lane] = {block, now_ + block.pause};
+  }
+  met_.blocks += settlement.blocks.size();
 }
 
 void OutboxSimulation::Restart(size_t relay) {
   ++lives_[relay];
-  relays_[relay] = std::make_unique<outbox::Relay>(outbox::Relay::Settings{
-      .poll = Milliseconds(200), .page_rows = kPageRows, .seed = random_()});
-  Reply(relay, Draw(500), outbox::Woken{});
+  relays_[relay] =
+      std::make_unique<outbox::Relay>(outbox::Relay::Settings{.poll = Milliseconds(200),
+                                                              .page_rows = kPageRows,
+                                                              .in_flight_max = 1U + random_() % 6,
+                                                              .attempts_max = attempts_max_,
+                                                              .seed = random_()});
+  wake_at_[relay] = MonotonicTime::max();
+  Tell(relay, Draw(500), [](outbox::Relay&) {});
 }
 
-void OutboxSimulation::Reply(size_t relay, int after_ms, outbox::RelayEvent event) {
-  After(after_ms, [this, relay, life = lives_[relay], event = std::move(event)] {
-    if (lives_[relay] == life) Step(relay, event);
+void OutboxSimulation::Tell(size_t relay, int after_ms, std::function<void(outbox::Relay&)> input) {
+  After(after_ms, [this, relay, life = lives_[relay], input = std::move(input)] {
+    if (lives_[relay] != life) return;
+    input(*relays_[relay]);
+    Work(relay);
   });
 }
 
-void OutboxSimulation::Step(size_t relay, outbox::RelayEvent event) {
-  const size_t kind = event.index();
-  const outbox::RelayAction action = relays_[relay]->Step(std::move(event), now_);
+void OutboxSimulation::Work(size_t relay) {
+  if (Fault(2)) Chance(90) ? relays_[relay]->Wake() : relays_[relay]->RetryNow();
+  const outbox::Relay::Work work = relays_[relay]->Next(now_);
   if (trace_) {
     std::cout << std::chrono::duration_cast<Milliseconds>(now_.time_since_epoch()).count()
-              << " ms: relay " << relay << ", event " << kind << ", action " << action.index()
-              << "\n";
+              << " ms: relay " << relay << " sends " << work.send.size()
+              << (work.exchange ? ", and visits the database\n" : "\n");
   }
-  std::visit([&](const auto& one) { Perform(relay, one); }, action);
+  for (const outbox::Message* message : work.send) Send(relay, *message);
+  if (work.exchange) Perform(relay, *work.exchange);
+  if (work.wake_at <= now_) Fail("spinning", 0);
+  if (wake_at_[relay] <= now_) wake_at_[relay] = MonotonicTime::max();
+  if (work.wake_at >= wake_at_[relay]) return;
+  wake_at_[relay] = work.wake_at;
+  const auto pause = std::chrono::ceil<Milliseconds>(work.wake_at - now_);
+  Tell(relay, static_cast<int>(pause.count()), [](outbox::Relay&) {});
 }
 
-// The result may be old when it arrives.
-void OutboxSimulation::Perform(size_t relay, const outbox::ReadRows& action) {
-  if (Fault(2)) return Reply(relay, 1, outbox::DatabaseFailed{});
-  Reply(relay, 1 + Draw(Fault(3) ? 600 : 10), outbox::RowsRead{Read(action)});
+// The settlement of a crashed relay may still take effect, and a page may be old when it arrives.
+void OutboxSimulation::Perform(size_t relay, const outbox::Exchange& exchange) {
+  After(Draw(5), [this, relay, exchange, life = lives_[relay]] {
+    const bool fails = Fault(4);
+    if (!fails || Chance(50)) Apply(exchange.settlement);
+    if (lives_[relay] != life) return;
+    if (fails) return Tell(relay, 1, [this](outbox::Relay& one) { one.OnExchangeFailed(now_); });
+    const auto page = exchange.read ? std::optional(Read(*exchange.read)) : std::nullopt;
+    Tell(relay, 1 + Draw(Fault(3) ? 600 : 10),
+         [this, page](outbox::Relay& one) { one.OnExchanged(page, now_); });
+  });
 }
 
-// A wave arrives in any order.
-void OutboxSimulation::Perform(size_t relay, const outbox::SendWave& action) {
-  const size_t count = action.messages.size();
-  std::vector<Receipt> receipts(count);
-  const auto first = static_cast<size_t>(Draw(static_cast<int>(count)));
-  for (size_t i = 0; i < count; ++i) {
-    const size_t index = (first + i) % count;
-    receipts[index] = Deliver(action.messages[index]->row.seq);
-  }
-  Reply(relay, 1 + Draw(30), outbox::WaveSent{std::move(receipts)});
-}
-
-void OutboxSimulation::Perform(size_t relay, const outbox::Settle& action) {
-  const bool fails = Fault(5);
-  if (!fails || Chance(50)) After(Draw(5), [this, action] { Apply(action); });
-  Reply(relay, 6, fails ? outbox::RelayEvent(outbox::DatabaseFailed{}) : outbox::Settled{});
-}
-
-void OutboxSimulation::Perform(size_t relay, const outbox::Sleep& action) {
-  const auto ms = static_cast<int>(std::chrono::ceil<Milliseconds>(action.pause).count());
-  Reply(relay, action.idle && Fault(30) ? Draw(ms) : ms, outbox::Woken{});
+// The messages in flight arrive in any order.
+void OutboxSimulation::Send(size_t relay, const outbox::Message& message) {
+  After(Draw(15), [this, relay, &message, seq = message.row.seq, life = lives_[relay]] {
+    const Receipt receipt = Deliver(seq);
+    if (lives_[relay] != life) return;
+    Tell(relay, receipt.detail == "it hangs" ? 3'000 : 1 + Draw(15),
+         [this, &message, receipt](outbox::Relay& one) { one.OnReceipt(message, receipt, now_); });
+  });
 }
 
 Receipt OutboxSimulation::Deliver(int64_t seq) {
@@ -192,7 +246,7 @@ void OutboxSimulation::Arrive(int64_t seq) {
   Fact& fact = facts_[seq];
   for (const int64_t earlier : commit_order_[fact.message.lane()]) {
     if (earlier == seq) break;
-    if (!facts_[earlier].arrived) Fail("out of order", seq);
+    if (!facts_[earlier].arrived && !facts_[earlier].dead) Fail("out of order", seq);
   }
   ++(std::exchange(fact.arrived, true) ? met_.duplicates : met_.delivered);
 }
@@ -201,7 +255,7 @@ void OutboxSimulation::Arrive(int64_t seq) {
 void OutboxSimulation::CheckLiveness() {
   for (const auto& [lane, rows] : commit_order_) {
     for (const int64_t seq : rows) {
-      if (facts_[seq].poison || facts_[seq].stuck) break;
+      if (facts_[seq].stuck || (facts_[seq].poison && !facts_[seq].dead)) break;
       if (table_.contains(seq)) Fail("starved", seq);
     }
   }

@@ -24,6 +24,8 @@ class OutboxSimulation {
     size_t delivered = 0;
     size_t duplicates = 0;
     size_t blocks = 0;
+    size_t parked = 0;
+    size_t dead = 0;
     size_t crashes = 0;
     size_t late_commits = 0;  // A row became visible after one with a higher number.
     Met& operator+=(const Met& other);
@@ -45,6 +47,7 @@ class OutboxSimulation {
     bool stuck = false;       // It never will be.
     bool poison = false;      // The destination always rejects it, or times out.
     bool arrived = false;
+    bool dead = false;
   };
   struct Blocked {
     outbox::Block block;
@@ -54,17 +57,17 @@ class OutboxSimulation {
   // The publishers and the database.
   void Publish();
   void Commit(const std::vector<int64_t>& rows, bool distributed);
-  std::vector<outbox::Message> Read(const outbox::ReadRows& action) const;
-  void Apply(const outbox::Settle& settle);
+  outbox::Page Read(const outbox::ReadRequest& request);
+  void ReadDueLanes(const outbox::ReadRequest& request, outbox::Page& page);
+  void Apply(const outbox::Settlement& settlement);
 
   // The relays.
   void Restart(size_t relay);
-  void Step(size_t relay, outbox::RelayEvent event);
-  void Reply(size_t relay, int after_ms, outbox::RelayEvent event);
-  void Perform(size_t relay, const outbox::ReadRows& action);
-  void Perform(size_t relay, const outbox::SendWave& action);
-  void Perform(size_t relay, const outbox::Settle& action);
-  void Perform(size_t relay, const outbox::Sleep& action);
+  // Unless the relay has crashed by then, gives it the input and performs its work.
+  void Tell(size_t relay, int after_ms, std::function<void(outbox::Relay&)> input);
+  void Work(size_t relay);
+  void Perform(size_t relay, const outbox::Exchange& exchange);
+  void Send(size_t relay, const outbox::Message& message);
 
   // The destination.
   outbox::Receipt Deliver(int64_t seq);
@@ -88,10 +91,14 @@ class OutboxSimulation {
   std::map<int64_t, Fact> facts_;
   std::map<std::string, std::vector<int64_t>> commit_order_;  // By lane.
   std::set<std::string> locked_keys_;
-  std::set<int64_t> table_;  // The visible rows.
+  std::set<int64_t> table_;   // The visible rows.
+  std::set<int64_t> parked_;  // Those of them that are parked.
+  bool parks_ = false;        // The tables are upgraded.
+  int attempts_max_ = 0;
   std::map<std::string, Blocked> blocks_;
   std::array<std::unique_ptr<outbox::Relay>, 2> relays_;
   std::array<int, 2> lives_{};
+  std::array<MonotonicTime, 2> wake_at_{};
   int64_t highest_committed_ = 0;
   Met met_;
   std::string violation_;

@@ -19,6 +19,8 @@ TEST(OutboxSimulationTest, InvariantsHoldUnderFaults) {
     ExpectMany("deliveries", met.delivered, 20'000);
     ExpectMany("duplicates", met.duplicates, 200);
     ExpectMany("blocks", met.blocks, 2'000);
+    ExpectMany("parked rows", met.parked, 2'000);
+    ExpectMany("dead letters", met.dead, 20);
     ExpectMany("crashes", met.crashes, 400);
     ExpectMany("commits out of order", met.late_commits, 2'000);
   }
@@ -29,7 +31,7 @@ TEST(OutboxSimulationTest, EachSeededBugViolatesItsInvariant) {
       {Mutant::kRelayIgnoresSeal, "early"},          {Mutant::kRelayPassesSeal, "out of order"},
       {Mutant::kRelayPassesFailure, "out of order"}, {Mutant::kRelaySendsWholeLane, "out of order"},
       {Mutant::kRelayDeletesUnacknowledged, "lost"}, {Mutant::kRelayDiscardsRejected, "lost"},
-      {Mutant::kRelayNeverBlocks, "starved"},
+      {Mutant::kRelayNeverBlocks, "starved"},        {Mutant::kRelayGivesUpOnCancel, "skipped"},
   };
   for (const auto& [bug, expected] : bugs) {
     const ScopedMutant mutant(bug);
