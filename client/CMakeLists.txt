@@ -1,7 +1,7 @@
 # client: libassent. Its public headers (assent.h and what it includes) need std and base/status.h
 # only; gRPC and protobuf stay behind client/internal.
 set(client_sources
-  app_session.cc ask.cc batch.cc call.cc client.cc context.cc environment.cc join.cc lock.cc outcome.cc run.cc scope.cc served_call.cc session_guard.cc transaction.cc value.cc
+  app_session.cc ask.cc batch.cc call.cc client.cc context.cc environment.cc join.cc lock.cc message.cc outcome.cc run.cc scope.cc served_call.cc session_guard.cc transaction.cc value.cc
   internal/branch/app_branch_impl.cc internal/branch/legacy_steps.cc internal/branch/local_commit.cc internal/branch/local_steps.cc
   internal/branch/parked_session.cc internal/transaction/call_account.cc internal/transaction/parking.cc internal/transaction/receipt.cc
   internal/branch/savepoints.cc internal/branch/session_watch.cc internal/drivers/sessions.cc internal/transaction/begin_request.cc internal/transaction/body.cc

@@ -32,6 +32,7 @@
 #include "client/context.h"      // IWYU pragma: export
 #include "client/join.h"         // IWYU pragma: export
 #include "client/lock.h"         // IWYU pragma: export
+#include "client/message.h"      // IWYU pragma: export
 #include "client/options.h"      // IWYU pragma: export
 #include "client/outcome.h"      // IWYU pragma: export
 #include "client/scope.h"        // IWYU pragma: export

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/status.h"
+#include "client/message.h"
 #include "client/options.h"
 #include "client/outcome.h"
 #include "client/value.h"
@@ -116,6 +117,10 @@ class Branch {
   // It is not repeated: after a lost answer the transaction can only roll back. `sink` runs on this
   // thread; it may use other branches but not this one. If it throws, the transaction is doomed.
   WorkResult<StreamEnd> ExecuteStream(Statement statement, const RowSink& sink);
+
+  // Publishes in the outbox of the branch's database, like Execute. Returns the message's UUID. It
+  // adds the transaction's traceparent, unless the headers have one.
+  WorkResult<std::string> Publish(Message message, Dialect dialect);
 
   // Names the branch in databases, logs and assentctl.
   const std::string& gid() const;

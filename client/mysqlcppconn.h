@@ -6,6 +6,7 @@
 #pragma once
 
 #include <memory>
+#include <string>
 
 #include "client/assent.h"
 #include "client/drivers/mysql_guard.h"
@@ -24,6 +25,13 @@ class MysqlSession : public AppSession {
   // each of their errors prevents the commit unless a rollback to a savepoint undoes it.
   sql::Connection& operator*() const { return *view_; }
   sql::Connection* operator->() const { return view_.get(); }
+
+  // Publishes in the branch, and returns the message's UUID. Fails like any other statement.
+  std::string Publish(const Message& message) const {
+    const Publication publication(message, Dialect::kMysql);
+    std::unique_ptr<sql::Statement>(view_->createStatement())->execute(publication.WithLiterals());
+    return publication.id();
+  }
 
  private:
   explicit MysqlSession(const std::shared_ptr<internal::MysqlGuard>& guard)

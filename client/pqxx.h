@@ -6,6 +6,7 @@
 #pragma once
 
 #include <memory>
+#include <string>
 #include <utility>
 
 #include "client/assent.h"
@@ -26,6 +27,13 @@ class PqxxSession : public AppSession {
     return static_cast<internal::PqxxGuard*>(guard())->work();
   }
   pqxx::dbtransaction* operator->() const { return &**this; }
+
+  // Publishes in the branch, and returns the message's UUID. Fails like any other statement.
+  std::string Publish(const Message& message) const {
+    const Publication publication(message, Dialect::kPostgres);
+    (**this).exec(publication.WithLiterals());
+    return publication.id();
+  }
 
  private:
   explicit PqxxSession(const std::shared_ptr<internal::PqxxGuard>& guard)

@@ -78,6 +78,16 @@ WorkResult<StreamEnd> Branch::ExecuteStream(Statement statement, const RowSink& 
                                     [&] { return impl_->Stream(statement, sink); });
 }
 
+WorkResult<std::string> Branch::Publish(Message message, Dialect dialect) {
+  const std::string& traceparent = impl_->transaction().traceparent();
+  if (!traceparent.empty() && !message.HasHeader("traceparent"))
+    message.headers["traceparent"] = traceparent;
+  const Publication publication(message, dialect);
+  const WorkResult<ResultSet> published = RunOne(publication.WithParameters(), /*last=*/false);
+  if (!published.ok()) return published.error();
+  return publication.id();
+}
+
 const std::string& Branch::gid() const { return impl_->gid(); }
 const std::string& Branch::resource() const { return impl_->resource(); }
 const std::vector<ResultSet>& Branch::open_results() const { return impl_->open_results(); }

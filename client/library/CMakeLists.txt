@@ -11,7 +11,7 @@ find_package(absl REQUIRED)
 
 set(headers
   base/check.h base/status.h
-  client/app_branch.h client/app_session.h client/assent.h client/branch.h client/context.h client/lock.h
+  client/app_branch.h client/app_session.h client/assent.h client/branch.h client/context.h client/lock.h client/message.h
   client/options.h client/outcome.h client/transaction.h client/value.h
   client/join.h client/mysqlcppconn.h client/pqxx.h client/scope.h client/session_guard.h client/call.h client/served_call.h
   client/drivers/mysql_calls.h client/drivers/mysql_guard.h client/drivers/mysql_wrappers.h client/drivers/pqxx_guard.h)

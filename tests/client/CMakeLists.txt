@@ -17,8 +17,8 @@ if(ASSENT_GRPC)
     file(CONFIGURE OUTPUT client_sample_${number}.inc CONTENT "${CMAKE_MATCH_1}" @ONLY)
   endwhile()
   assent_test(NAME client_db_test LABEL db default
-    SOURCES db/call_savepoints_test.cc db/mysql_test.cc db/pqxx_test.cc db/served_call_test.cc db/service_test.cc
-    LIBS assent_system_fixture assent::pqxx assent::mysqlcppconn PROGRAMS assentd assent_agent assentctl)
+    SOURCES db/call_savepoints_test.cc db/mysql_test.cc db/pqxx_test.cc db/publish_test.cc db/served_call_test.cc db/service_test.cc
+    LIBS assent_system_fixture assent::adapters_common assent::outbox_schema assent::pqxx assent::mysqlcppconn PROGRAMS assentd assent_agent assentctl)
   target_include_directories(client_db_test PRIVATE ${CMAKE_CURRENT_BINARY_DIR})
   if(ASSENT_FAILPOINTS)
     assent_test(NAME client_calls_crash_test LABEL chaos SOURCES db/served_call_crash_test.cc

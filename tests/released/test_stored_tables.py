@@ -5,12 +5,12 @@ import os
 import subprocess
 import time
 import unittest
-from contextlib import ExitStack
+from contextlib import ExitStack, closing
 from typing import Any, Dict, List
 
 from assent_testkit.databases.mysql import Mysql
 from assent_testkit.outbox.cluster import service_of
-from assent_testkit.outbox.databases import Database, StepRefused, start_databases
+from assent_testkit.outbox.databases import DRIVER_ERRORS, Database, StepRefused, start_databases
 from assent_testkit.programs import ROOT
 from assent_testkit.waiting import wait_until
 from tables_cluster import MYSQL, TablesCluster
@@ -49,7 +49,7 @@ class StoredTables(unittest.TestCase):
 
     def wait_for_backlog(self, resource: str, count: int) -> None:
         wait_until(f"{resource} has at most {count} messages", lambda: (
-            self.bed.databases[resource].count("outbox WHERE destination = 'events'") <= count))
+            self.bed.databases[resource].count("outbox WHERE destination LIKE 'events%'") <= count))
 
     def assert_delivered(self, resource: str, messages: List[Any]) -> None:
         """Only messages with the same key have an order, which the stable sort keeps."""
@@ -103,3 +103,23 @@ class StoredTables(unittest.TestCase):
                 self.assertEqual(
                     [json.loads(one.body) for one in self.bed.received(f"/service/{service}")],
                     [{**self.expected[resource]["try"], "operation": "cancel"}])
+
+
+class UpgradedTables(StoredTables):
+    """The same rows, and the released routines, after `resource init --upgrade`."""
+
+    @classmethod
+    def setUpClass(cls) -> None:
+        super().setUpClass()
+        for resource in cls.bed.databases:
+            for _ in range(2):
+                cls.bed.ctl("", "resource", "init", resource, "--outbox", "--upgrade")
+
+    def test_new_fields_are_accepted_and_a_released_relay_cannot_read(self) -> None:
+        for resource, database in self.bed.databases.items():
+            with self.subTest(resource), closing(database.connect()) as connection:
+                released = database.publish_sql("events", "key", "{}", '{"__TypeId__": "Order"}')
+                connection.cursor().execute(released.replace("publish", "publish_message")[:-1]
+                                            + ", 'text/plain', NULL, NULL, FALSE)")
+                with self.assertRaisesRegex(DRIVER_ERRORS, "column"):
+                    connection.cursor().execute(f"SELECT b.id FROM {database.tables}blocks b")

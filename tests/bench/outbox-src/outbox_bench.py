@@ -27,16 +27,16 @@ _UNTIMED = 1000  # The first messages of a round, which include the time to star
 _DEFAULT_SIZES = ("--innodb-buffer-pool-size=128M", "--innodb-log-file-size=96M")
 
 
-def fill(database: Database, destination: str, count: int) -> range:
+def fill(database: Database, destination: str, count: int, keys: int = _KEYS) -> range:
     """Much faster than assent_publish, with like rows. Returns their sequence numbers."""
     columns = ("created_ms, payload_bytes, destination, id, token, operation, action, headers, "
                f"msg_key, {'payload' if database.resource == PG else 'short_payload'}")
     start = f"{int(1000 * time.time())}, {_PAYLOAD_BYTES}, '{destination}'"
     if database.resource == PG:
-        rows = (f"gen_random_uuid(), n, 'message', '', '', (n % {_KEYS})::text::bytea, "
+        rows = (f"gen_random_uuid(), n, 'message', '', '', (n % {keys})::text::bytea, "
                 f"repeat('x', {_PAYLOAD_BYTES})::bytea FROM generate_series(1, {count}) n")
     else:
-        rows = (f"UUID(), seq, 'message', '', '', seq % {_KEYS}, REPEAT('x', {_PAYLOAD_BYTES}) "
+        rows = (f"UUID(), seq, 'message', '', '', seq % {keys}, REPEAT('x', {_PAYLOAD_BYTES}) "
                 f"FROM seq_1_to_{count}")
     insert = f"INSERT INTO {database.tables}outbox ({columns}) SELECT {start}, {rows}"
     tidy = ["VACUUM ANALYZE assent_messages.outbox"] if database.resource == PG else []
@@ -105,7 +105,7 @@ class Bench:
 
     def _note_arrival(self, request: Request) -> Response:
         self._arrived.setdefault(request.body, time.monotonic())
-        return 200, ""
+        return 400 if request.headers["assent-key"].isdigit() else 200, ""
 
     def _control(self, verb: str, resource: str, destination: str) -> None:
         self.bed.ctl("", "outbox", verb, resource, destination)
@@ -156,6 +156,39 @@ class Bench:
                                       lambda: self._arrived.get(text.encode())) - committed)
         return 1000 * statistics.median(seconds)
 
+    def _wait_until_parked(self, resource: str) -> float:
+        """Returns the seconds that it took."""
+        database, began = self._databases[resource], time.monotonic()
+        wait_until("the failing messages are parked", lambda: not database.server.run(
+            f"SELECT 1 FROM {database.tables}outbox WHERE destination = 'timed' LIMIT 1"), 900)
+        return time.monotonic() - began
+
+    def _discard_failing(self, resource: str) -> None:
+        database = self._databases[resource]
+        database.server.run(f"TRUNCATE {database.tables}outbox", f"TRUNCATE {database.tables}blocks")
+
+    def beside_blocked_key(self, resource: str, count: int) -> Tuple[float, float]:
+        """The time to park a failing key's backlog, which arrives at once, and the p50 then."""
+        fill(self._databases[resource], "timed", count, keys=1)
+        seconds = self._wait_until_parked(resource)
+        latency = self.latency_ms(resource, distributed=False)
+        self._discard_failing(resource)
+        return seconds, latency
+
+    def under_load(self, resource: str, failing_share: float, count: int = 6000) -> float:
+        """The p50 of a stream of local commits, each with its own key. Numbers as keys fail."""
+        draws, committed = random.Random(1), {}
+        for number in range(count):
+            time.sleep(draws.uniform(0, 0.008))
+            text, fails = unique(), draws.random() < failing_share
+            self._commit_locally(resource, self._databases[resource].publish_sql(
+                "timed", str(number) if fails else "k" + text, text))
+            if not fails:
+                committed[text.encode()] = time.monotonic()
+        wait_until("all arrive", lambda: committed.keys() <= self._arrived.keys())
+        self._discard_failing(resource)
+        return 1000 * statistics.median(self._arrived[one] - at for one, at in committed.items())
+
     def _memory_mib(self, resource: str, field: str) -> float:
         status = Path(f"/proc/{self.bed.agents[resource].pid}/status").read_text()
         return int(status.partition(f"{field}:")[2].split()[0]) / 1024
@@ -200,6 +233,12 @@ def main() -> None:
             for resource in BOTH for kind in options.kinds.split(",")])
         print_table(["Database", "Local commit, p50 ms", "Distributed commit, p50 ms"], [
             [names[resource], *(f"{bench.latency_ms(resource, one):.0f}" for one in (False, True))]
+            for resource in BOTH])
+        print_table(["Database", "Parking a blocked key's backlog, s", "Other keys then, p50 ms",
+                     "Under load, p50 ms", "With 1% failing"], [
+            [names[resource], *(f"{one:.0f}" for one in (
+                *bench.beside_blocked_key(resource, options.backlog),
+                bench.under_load(resource, 0), bench.under_load(resource, 0.01)))]
             for resource in BOTH])
         print_table(["Database", "Agent's MiB before", "Peak MiB", "Other destination, p50 ms",
                      "Backlog delivered, per second"], [

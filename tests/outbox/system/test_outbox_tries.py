@@ -85,6 +85,17 @@ class Tries(SharedClusterCase):
             tx.rollback()
         self.assert_endings(CANCELLED, CANCELLED)
 
+    def test_a_retry_follows_the_cancel_of_its_first_attempt(self) -> None:
+        for resource, entry in self.entries.items():
+            for prepared in (False, True):
+                tx = self.client.transaction().begin()
+                tx.execute(service_of(resource), TRY, note(entry, BOTH), last=prepared)
+                tx.rollback()
+            self.reserve(resource)
+            self.assertEqual([one.operation for one in self.bed.service.of(entry)][:5],
+                             ["try", "cancel", "try", "cancel", "try"])
+        self.assert_endings(CANCELLED, CANCELLED, CONFIRMED)
+
     def test_a_refusal_aborts_and_cancels_every_try(self) -> None:
         for (resource, entry), status in zip(self.entries.items(), (409, 503)):
             with self.assertRaisesRegex(assent.Aborted, f"HTTP {status}: no funds") as caught:
