@@ -37,6 +37,7 @@ export type { Connectable, Connections, Lent, OwnConnection } from './branch/con
 export type { DateForm } from './values/dates.js';
 export type { CommitOptions } from './transaction/ending.js';
 export type { Abort, Outcome, OutcomeWord, PendingBranch } from './values/outcome.js';
+export type { PublishedMessage, PublishOptions } from './values/message.js';
 export type { Parameter } from './values/parameters.js';
 export type { AnyRow, Column, Result, RowStream } from './values/rows.js';
 export type { AbortCause, BranchCause } from './generated/messages.js';

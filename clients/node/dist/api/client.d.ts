@@ -2,7 +2,8 @@ import { type Connections, type NoConnections } from '../branch/connections.js';
 import { type BeginOptions } from '../transaction/begin-options.js';
 import { type CommitOptions } from '../transaction/ending.js';
 import { NamedLock, type LockOptions } from '../transaction/locks.js';
-import type { Transaction } from '../transaction/transaction.js';
+import { type Transaction } from '../transaction/transaction.js';
+import type { PublishedMessage, PublishOptions } from '../values/message.js';
 import { type Outcome } from '../values/outcome.js';
 import type { AnyRow, Result } from '../values/rows.js';
 import { type AskOptions, type AskResult } from './ask.js';
@@ -54,6 +55,12 @@ export declare abstract class CoreClient {
     /** Runs `work` in a caller's transaction; `context` is the request's `assent-transaction` header. Respond only after
      * this has resolved, so that the caller can commit. If `work` throws, the whole transaction is rolled back. */
     join<T, Own extends Connections = NoConnections>(context: string | undefined, work: Work<Own, T>, options?: JoinOptions<Own>, ...extra: never[]): Promise<T>;
+    /** As `tx.publish`, in the scope, transaction or join whose function is running. Rejects if there is none. */
+    publish(destination: string, payload: unknown, options?: PublishOptions, ...extra: never[]): Promise<string>;
+    /** In the test mode: the messages of the committed transactions, oldest first. */
+    publishedMessages(): PublishedMessage[];
+    /** In the test mode: forgets those messages. */
+    clearPublishedMessages(): void;
     /** Takes a named lock for this process. Inside a transaction, use `tx.lock`. */
     lock(name: string, options?: LockOptions, ...extra: never[]): Promise<NamedLock>;
     /** Runs a read-only query on several databases, as `assentctl ask` does. Rejects unless all of them answer. */

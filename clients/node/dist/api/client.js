@@ -10,6 +10,7 @@ const begin_js_1 = require("../transaction/begin.js");
 const ending_js_1 = require("../transaction/ending.js");
 const locks_js_1 = require("../transaction/locks.js");
 const retries_js_1 = require("../transaction/retries.js");
+const transaction_js_1 = require("../transaction/transaction.js");
 const agents_js_1 = require("../transport/agents.js");
 const activity_js_1 = require("../values/activity.js");
 const errors_js_1 = require("../values/errors.js");
@@ -140,6 +141,22 @@ class CoreClient {
     async join(context, work, options = {}, ...extra) {
         (0, options_js_1.checkNoMore)('client.join(context, work, options)', extra);
         return (0, join_js_1.join)(this.#links, context, work, options);
+    }
+    /** As `tx.publish`, in the scope, transaction or join whose function is running. Rejects if there is none. */
+    async publish(destination, payload, options = {}, ...extra) {
+        const tx = (0, transaction_js_1.currentTransaction)();
+        if (tx?.enlistments.links === this.#links)
+            return tx.publish(destination, payload, options, ...extra);
+        throw (0, errors_js_1.invalid)('publish needs a transaction of this client: call it inside client.scope or client.transaction');
+    }
+    /** In the test mode: the messages of the committed transactions, oldest first. */
+    publishedMessages() { return [...this.#published]; }
+    /** In the test mode: forgets those messages. */
+    clearPublishedMessages() { this.#published.length = 0; }
+    get #published() {
+        if (this.#links.testMode)
+            return this.#links.published;
+        throw (0, errors_js_1.invalid)('only the test mode records messages: create the client with {testMode: true}');
     }
     /** Takes a named lock for this process. Inside a transaction, use `tx.lock`. */
     async lock(name, options = {}, ...extra) {

@@ -82,6 +82,7 @@ function connect(options, enlisting) {
         tenant: options.tenant,
         worker: new worker_js_1.Worker(),
         testMode,
+        published: [],
         needsCluster: (what) => {
             if (!testMode)
                 return;

@@ -18,6 +18,8 @@ export interface Work {
     /** A failure undoes this statement alone, and the transaction lives on. */
     readonly keepOnError?: boolean | undefined;
 }
+/** A statement that depends on the kind of database. */
+type WorkByKind = (postgres: boolean) => Work;
 export declare class AgentBranch {
     #private;
     readonly resource: string;
@@ -30,7 +32,7 @@ export declare class AgentBranch {
     open(): Promise<void>;
     /** Runs statements in one call; the first call is Open. `last`: it is the last work here, and the
      * agent prepares at once. */
-    run(works: readonly Work[], last: boolean): Promise<StatementResult[]>;
+    run(works: readonly (Work | WorkByKind)[], last: boolean): Promise<StatementResult[]>;
     /** The rows as the database gives them, with their columns. Whoever stops early lets the rest be read
      * and dropped. It is not repeated: after a lost answer the transaction can only roll back. */
     stream(work: Work): AsyncGenerator<Part, void, void>;
@@ -40,3 +42,4 @@ export interface Part {
     readonly rows: readonly Row[];
     readonly moreResults: readonly ResultSet[];
 }
+export {};

@@ -53,8 +53,9 @@ class AgentBranch {
     run(works, last) {
         return this.#inTurn(async () => {
             const statements = [];
-            for (const work of works)
-                statements.push(await this.#write(work));
+            for (const work of works) {
+                statements.push(await this.#write(typeof work === 'function' ? work(await this.#isPostgres()) : work));
+            }
             const { results, verdict } = await (this.#gid === undefined ?
                 this.#open(statements, last) : this.#execute(statements, last));
             for (const { error } of results)
@@ -150,15 +151,15 @@ class AgentBranch {
         if (!Array.isArray(parameters)) {
             throw (0, errors_js_1.invalid)(`the parameters of a statement for ${this.resource} must be an array: write [7], not 7`);
         }
-        const { dates, kinds } = this.links;
-        let postgres = false;
-        if ((0, parameters_js_1.needKind)(parameters)) {
-            // An agent that does not serve the resource says so best.
-            if (!kinds.knows(this.resource) && this.#gid === undefined)
-                await this.#open([], false);
-            postgres = await kinds.isPostgres(this.resource, this.state.gtrid);
-        }
-        return { sql, parameters: (0, parameters_js_1.toValues)(parameters, { postgres, dates }), keepOnError };
+        const postgres = (0, parameters_js_1.needKind)(parameters) && await this.#isPostgres();
+        return { sql, parameters: (0, parameters_js_1.toValues)(parameters, { postgres, dates: this.links.dates }), keepOnError };
+    }
+    async #isPostgres() {
+        const { kinds } = this.links;
+        // An agent that does not serve the resource says so best.
+        if (!kinds.knows(this.resource) && this.#gid === undefined)
+            await this.#open([], false);
+        return kinds.isPostgres(this.resource, this.state.gtrid);
     }
     async #open(statements, prepare) {
         const { isolation, readOnly = this.state.isSnapshot, lockTimeoutMs } = this.options;

@@ -7,6 +7,7 @@ import type { Reports } from '../transport/reports.js';
 import type { Activity } from '../values/activity.js';
 import type { DateForm } from '../values/dates.js';
 import type { HostList } from '../values/hosts.js';
+import type { PublishedMessage } from '../values/message.js';
 import type { Safeguards } from '../values/safeguards.js';
 import type { Worker } from '../values/worker.js';
 import type { MakeGuard } from './guards/guard.js';
@@ -56,6 +57,8 @@ export interface Links extends Enlisting {
     readonly joinLockTimeoutMs: number;
     readonly tenant: ((resource: string) => string | number | bigint | null | undefined) | undefined;
     readonly testMode: boolean;
+    /** In the test mode: the messages of committed transactions. */
+    readonly published: PublishedMessage[];
     /** Throws in the test mode. */
     needsCluster(what: string): void;
     readonly beginForMs: number;

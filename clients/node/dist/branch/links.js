@@ -24,7 +24,7 @@ class Kinds {
                 if ((0, failure_js_1.isDenied)(failure))
                     throw (0, failure_js_1.deniedWork)(failure, { gtrid, resource });
                 throw new errors_js_1.AssentError('UNAVAILABLE', `could not get the database kind of ${resource}, which is needed to ` +
-                    `encode a Date or an array: ${failure.message}`, { resource, retryable: true });
+                    `publish, or to encode a Date or an array: ${failure.message}`, { resource, retryable: true });
             }
             for (const { name, kind } of reply.resources)
                 this.#kinds.set(name, kind);

@@ -1,10 +1,12 @@
 import { CallAccount } from './call-account.js';
+import type { Rollbacks } from './rollbacks.js';
 export declare class ServiceCalls {
     #private;
+    readonly rollbacks: Rollbacks;
     readonly abort: () => void;
     readonly account: CallAccount;
     /** `abort` is called when a rollback leaves a call in effect. */
-    constructor(abort: () => void);
+    constructor(rollbacks: Rollbacks, abort: () => void);
     begin(): void;
     /** `effects` is false if a receipt shows none, or if the coordinator will check for them. */
     end(effects: boolean): void;
@@ -12,8 +14,4 @@ export declare class ServiceCalls {
     noteUnseen(): void;
     /** Whether a call is running, or one that may have effects has ended after that time. */
     ranSince(time: number): boolean;
-    /** Follows a local transaction that runs as a savepoint. */
-    noteLocal(borrower: object, kind: 'begin' | 'commit' | 'rollback'): void;
-    /** Follows the savepoints of one session. */
-    noteStatement(session: unknown, sql: string, postgres: boolean): void;
 }

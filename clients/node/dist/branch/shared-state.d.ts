@@ -3,6 +3,7 @@ import { AbortedError } from '../values/errors.js';
 import { type Abort } from '../values/outcome.js';
 import { type Signal } from '../values/signal.js';
 import type { Deadline } from '../values/time.js';
+import { Rollbacks } from './rollbacks.js';
 import { ServiceCalls } from './service-calls.js';
 /** How this process came to the transaction. */
 export type Origin = 'begun' | 'committed-before' | 'joined';
@@ -23,6 +24,7 @@ export declare class SharedState {
     isSnapshot: boolean;
     /** The application has read the context, with which it can call other services at any later time. */
     contextWasRead: boolean;
+    readonly rollbacks: Rollbacks;
     readonly calls: ServiceCalls;
     /** The resource whose branch was ended by a local COMMIT or ROLLBACK. */
     escapedIn: string | undefined;

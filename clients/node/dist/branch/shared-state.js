@@ -7,6 +7,7 @@ const node_events_1 = require("node:events");
 const errors_js_1 = require("../values/errors.js");
 const outcome_js_1 = require("../values/outcome.js");
 const signal_js_1 = require("../values/signal.js");
+const rollbacks_js_1 = require("./rollbacks.js");
 const service_calls_js_1 = require("./service-calls.js");
 // Where the coordinators have no words of their own for it.
 const EXPLAINED = {
@@ -31,7 +32,8 @@ class SharedState {
     isSnapshot = false;
     /** The application has read the context, with which it can call other services at any later time. */
     contextWasRead = false;
-    calls = new service_calls_js_1.ServiceCalls(() => {
+    rollbacks = new rollbacks_js_1.Rollbacks();
+    calls = new service_calls_js_1.ServiceCalls(this.rollbacks, () => {
         if (this.ended)
             return;
         this.doom('CLIENT_ROLLBACK', new errors_js_1.AssentError('ABORTED', 'a rollback to a savepoint cannot undo a call to another ' +

@@ -20,6 +20,8 @@ export interface Driver {
     readonly serverVersion?: string | undefined;
     /** Runs a statement past the guard, and returns its rows: of several statements, those of the first. */
     run(sql: string): Promise<unknown>;
+    /** PostgreSQL: runs one statement with parameters past the guard. */
+    runWith?(sql: string, parameters: readonly unknown[]): Promise<unknown>;
     /** PostgreSQL: like `run`. Unset if the driver may hide a notice. */
     readonly runWatched?: ((sql: string) => Promise<Watched>) | undefined;
     /** Closes the connection at once. */

@@ -7,7 +7,7 @@ interface PgResult {
 }
 export interface PgClient extends Pick<EventEmitter, 'prependListener' | 'off'> {
     readonly connection?: object;
-    query: (sql: string) => Promise<PgResult | PgResult[]>;
+    query: (sql: string, values?: unknown[]) => Promise<PgResult | PgResult[]>;
     end?(): unknown;
     getTransactionStatus?(): string | null;
     readonly host: string;

@@ -153,6 +153,8 @@ function pgDriver(client) {
     };
     return {
         connection: client, family: 'pg', run, gate, runWatched: emitsNotices(client) ? runWatched : undefined,
+        // Bytes are sent in their text form, which does not depend on a client's support for binary parameters.
+        runWith: async (sql, parameters) => (0, borrower_js_1.callAs)('unguarded', () => client.query(sql, parameters.map((one) => Buffer.isBuffer(one) ? `\\x${one.toString('hex')}` : one))),
         close: () => client.end?.(),
         cancel: () => { cancel(client, internals); },
         hasFailed: () => statusNow() === 'E',

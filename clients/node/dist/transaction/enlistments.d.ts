@@ -30,6 +30,8 @@ export declare class Enlistments {
     readonly pools: Map<Pool, Promise<Branch>>;
     /** By resource: the connections of scopes, including those that a nested scope is checking out. */
     readonly members: Map<string, Savepoints | Promise<Savepoints>>;
+    /** By resource: the other connections. */
+    readonly branches: Map<string, Branch>;
     /** The application has entered the transaction's scope, or has asked for its connections. */
     reached: boolean;
     /** The middleware has joined it, so the handler may not know that it runs in a transaction. */
@@ -38,7 +40,7 @@ export declare class Enlistments {
     suspended: boolean;
     /** It is that of `client.scope`. */
     hasMembers: boolean;
-    /** In the test mode: the resources that scopes have named. */
+    /** In the test mode: the resources that scopes and messages have named. */
     readonly named: Set<string>;
     constructor(state: State, links: Links, own: OwnBranches, operations: Operations, usesAgent: (resource: string) => boolean, registration: Registration, promotion?: Promotion | undefined, call?: ParkedCall | undefined);
     has(resource: string): boolean;

@@ -42,6 +42,8 @@ class Enlistments {
     pools = new Map();
     /** By resource: the connections of scopes, including those that a nested scope is checking out. */
     members = new Map();
+    /** By resource: the other connections. */
+    branches = new Map();
     /** The application has entered the transaction's scope, or has asked for its connections. */
     reached = false;
     /** The middleware has joined it, so the handler may not know that it runs in a transaction. */
@@ -50,7 +52,7 @@ class Enlistments {
     suspended = false;
     /** It is that of `client.scope`. */
     hasMembers = false;
-    /** In the test mode: the resources that scopes have named. */
+    /** In the test mode: the resources that scopes and messages have named. */
     named = new Set();
     #lent = new Map();
     #resources = new Set();
@@ -92,6 +94,7 @@ class Enlistments {
     add(branch, source = branch.held.source) {
         const { held, guard, resource } = branch;
         this.#resources.add(resource);
+        this.branches.set(resource, branch);
         this.#lent.set(resource, held.lend(guard, source));
         this.guards.push(guard);
         this.recipients.set(held.driver.connection, guard.main);

@@ -8,6 +8,7 @@ import type { Enlistments } from './enlistments.js';
 export type Stage = 'opening' | 'running' | 'returned' | 'threw' | 'dropped';
 /** What the asynchronous context knows of a member. In the test mode, the pool lends as usual. */
 export interface Opening {
+    readonly resource: string;
     readonly stage: Stage;
     lend?(pool: Pool): Promise<object> | undefined;
 }

@@ -2,6 +2,7 @@ import { type BranchOptions } from '../branch/agent-branch.js';
 import type { Connectable, Connections, Lent } from '../branch/connections.js';
 import type { EnlistOptions } from '../branch/pool.js';
 import { TRANSACTION_HEADER } from '../values/context.js';
+import type { PublishOptions } from '../values/message.js';
 import type { Outcome } from '../values/outcome.js';
 import type { Parameter } from '../values/parameters.js';
 import { type AnyRow, type Result, type RowStream } from '../values/rows.js';
@@ -54,6 +55,9 @@ export declare class Transaction<Own extends Connections = Connections> {
     executeBatch<Row = AnyRow>(resource: string, statements: readonly BatchStatement[], options?: Pick<ExecuteOptions, 'last'>): Promise<Result<Row>[]>;
     /** As execute, for a result of any size: `for await (const row of tx.stream(...))`. */
     stream<Row = AnyRow>(resource: string, sql: string, parameters?: readonly Parameter[], ...extra: never[]): RowStream<Row>;
+    /** Adds a message to a database's outbox, and returns its UUID. An agent delivers it after the commit. Bytes are
+     * sent unchanged, a string as UTF-8, and any other value as JSON. */
+    publish(destination: string, payload: unknown, options?: PublishOptions, ...extra: never[]): Promise<string>;
     /** Opens a branch with options. Call it before the first statement on the resource. */
     open(resource: string, options: BranchOptions): Promise<void>;
     /** Enlists a connection, or checks one out from a pool, and returns it. */

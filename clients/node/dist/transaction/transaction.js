@@ -6,6 +6,7 @@ const node_async_hooks_1 = require("node:async_hooks");
 const node_crypto_1 = require("node:crypto");
 const agent_branch_js_1 = require("../branch/agent-branch.js");
 const level_js_1 = require("../branch/level.js");
+const publish_sql_js_1 = require("../branch/publish-sql.js");
 const activity_js_1 = require("../values/activity.js");
 const context_js_1 = require("../values/context.js");
 const errors_js_1 = require("../values/errors.js");
@@ -23,6 +24,7 @@ const manual_call_js_1 = require("./manual-call.js");
 const operations_js_1 = require("./operations.js");
 const outgoing_call_js_1 = require("./outgoing-call.js");
 const call_ending_js_1 = require("./parking/call-ending.js");
+const publisher_js_1 = require("./publisher.js");
 const registration_js_1 = require("./registration.js");
 const test_callers_js_1 = require("./test-callers.js");
 const EXECUTE_OPTIONS = { keepOnError: 'boolean', last: 'boolean', expect: 'number' };
@@ -139,6 +141,18 @@ class Transaction {
     stream(resource, sql, parameters = [], ...extra) {
         const stream = this.#operations.stream(`a stream on ${resource}`, this.#rows(resource, sql, parameters, extra, (more) => Object.assign(stream, more)));
         return stream;
+    }
+    /** Adds a message to a database's outbox, and returns its UUID. An agent delivers it after the commit. Bytes are
+     * sent unchanged, a string as UTF-8, and any other value as JSON. */
+    publish(destination, payload, options = {}, ...extra) {
+        return new publisher_js_1.Publisher(this.enlistments, this.hooks, {
+            resources: () => this.#branches.keys(),
+            publish: (resource, message) => this.#operations.run(`publishing on ${resource}`, async () => {
+                if (this.#promotion ?? this.#call)
+                    await this.#reachAgents();
+                return this.#branch(resource).run([(postgres) => (0, publish_sql_js_1.publishStatement)(message, postgres)], false);
+            }),
+        }).publish(destination, payload, options, extra);
     }
     /** Opens a branch with options. Call it before the first statement on the resource. */
     open(resource, options) {
@@ -340,7 +354,7 @@ class Transaction {
         if (this.#promotion ?? this.#call)
             await this.#reachAgents();
         for (const { sql } of statements)
-            this.#state.calls.noteStatement(resource, sql, true);
+            this.#state.rollbacks.noteStatement(resource, sql, true);
         const results = await this.#branch(resource).run(statements.map(({ sql, parameters = [] }) => ({ sql, parameters, keepOnError })), last && !this.#call);
         return results.map((result, index) => {
             const count = result.columns.length > 0 ? result.rows.length : Number(result.rowsAffected);

@@ -9,10 +9,11 @@ import {begin} from '../transaction/begin.js';
 import {checkAcknowledge, type CommitOptions} from '../transaction/ending.js';
 import {NamedLock, type LockOptions} from '../transaction/locks.js';
 import {repeat, retryDeadline, type FailedRun, type Run} from '../transaction/retries.js';
-import type {Transaction} from '../transaction/transaction.js';
+import {currentTransaction, type Transaction} from '../transaction/transaction.js';
 import {DEADLINE_SLACK_MS} from '../transport/agents.js';
 import {clientClosed, type Activity} from '../values/activity.js';
 import {AbortedError, AssentError, AtomicityViolatedError, invalid} from '../values/errors.js';
+import type {PublishedMessage, PublishOptions} from '../values/message.js';
 import {checkNoMore, checkOptions, type OptionTypes} from '../values/options.js';
 import {readTransaction, UNKNOWN, unknownBecause, wordOf, type Outcome} from '../values/outcome.js';
 import type {AnyRow, Result} from '../values/rows.js';
@@ -211,6 +212,25 @@ export abstract class CoreClient {
     options: JoinOptions<Own> = {}, ...extra: never[]): Promise<T> {
     checkNoMore('client.join(context, work, options)', extra);
     return join(this.#links, context, work, options);
+  }
+
+  /** As `tx.publish`, in the scope, transaction or join whose function is running. Rejects if there is none. */
+  async publish(destination: string, payload: unknown, options: PublishOptions = {}, ...extra: never[]):
+    Promise<string> {
+    const tx = currentTransaction();
+    if (tx?.enlistments.links === this.#links) return tx.publish(destination, payload, options, ...extra);
+    throw invalid('publish needs a transaction of this client: call it inside client.scope or client.transaction');
+  }
+
+  /** In the test mode: the messages of the committed transactions, oldest first. */
+  publishedMessages(): PublishedMessage[] { return [...this.#published]; }
+
+  /** In the test mode: forgets those messages. */
+  clearPublishedMessages(): void { this.#published.length = 0; }
+
+  get #published(): PublishedMessage[] {
+    if (this.#links.testMode) return this.#links.published;
+    throw invalid('only the test mode records messages: create the client with {testMode: true}');
   }
 
   /** Takes a named lock for this process. Inside a transaction, use `tx.lock`. */

@@ -133,6 +133,7 @@ export function connect(options: ClientOptions, enlisting: Enlisting): Links {
     tenant: options.tenant,
     worker: new Worker(),
     testMode,
+    published: [],
     needsCluster: (what) => {
       if (!testMode) return;
       throw new AssentError('UNSUPPORTED', `${what} needs a cluster, and the client is in test mode: run this test ` +

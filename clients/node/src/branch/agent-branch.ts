@@ -33,6 +33,9 @@ export interface Work {
   readonly keepOnError?: boolean | undefined;
 }
 
+/** A statement that depends on the kind of database. */
+type WorkByKind = (postgres: boolean) => Work;
+
 const OPTIONS: OptionTypes<BranchOptions> = {isolation: 'string', readOnly: 'boolean', lockTimeoutMs: 'any'};
 
 function check(options: BranchOptions): void {
@@ -65,10 +68,12 @@ export class AgentBranch {
 
   /** Runs statements in one call; the first call is Open. `last`: it is the last work here, and the
    * agent prepares at once. */
-  run(works: readonly Work[], last: boolean): Promise<StatementResult[]> {
+  run(works: readonly (Work | WorkByKind)[], last: boolean): Promise<StatementResult[]> {
     return this.#inTurn(async () => {
       const statements = [];
-      for (const work of works) statements.push(await this.#write(work));
+      for (const work of works) {
+        statements.push(await this.#write(typeof work === 'function' ? work(await this.#isPostgres()) : work));
+      }
       const {results, verdict} = await (this.#gid === undefined ?
         this.#open(statements, last) : this.#execute(statements, last));
       for (const {error} of results) if (error) throw this.#fail(readRefusal(error, this.#place));
@@ -150,14 +155,15 @@ export class AgentBranch {
     if (!Array.isArray(parameters)) {
       throw invalid(`the parameters of a statement for ${this.resource} must be an array: write [7], not 7`);
     }
-    const {dates, kinds} = this.links;
-    let postgres = false;
-    if (needKind(parameters)) {
-      // An agent that does not serve the resource says so best.
-      if (!kinds.knows(this.resource) && this.#gid === undefined) await this.#open([], false);
-      postgres = await kinds.isPostgres(this.resource, this.state.gtrid);
-    }
-    return {sql, parameters: toValues(parameters, {postgres, dates}), keepOnError};
+    const postgres = needKind(parameters) && await this.#isPostgres();
+    return {sql, parameters: toValues(parameters, {postgres, dates: this.links.dates}), keepOnError};
+  }
+
+  async #isPostgres(): Promise<boolean> {
+    const {kinds} = this.links;
+    // An agent that does not serve the resource says so best.
+    if (!kinds.knows(this.resource) && this.#gid === undefined) await this.#open([], false);
+    return kinds.isPostgres(this.resource, this.state.gtrid);
   }
 
   async #open(statements: Draft<Statement>[], prepare: boolean): Promise<Answered> {

@@ -11,6 +11,7 @@ import type {Activity} from '../values/activity.js';
 import type {DateForm} from '../values/dates.js';
 import {AssentError} from '../values/errors.js';
 import type {HostList} from '../values/hosts.js';
+import type {PublishedMessage} from '../values/message.js';
 import type {Safeguards} from '../values/safeguards.js';
 import {Deadline} from '../values/time.js';
 import type {Worker} from '../values/worker.js';
@@ -57,6 +58,8 @@ export interface Links extends Enlisting {
   readonly joinLockTimeoutMs: number;
   readonly tenant: ((resource: string) => string | number | bigint | null | undefined) | undefined;
   readonly testMode: boolean;
+  /** In the test mode: the messages of committed transactions. */
+  readonly published: PublishedMessage[];
   /** Throws in the test mode. */
   needsCluster(what: string): void;
   readonly beginForMs: number;
@@ -80,7 +83,7 @@ export class Kinds {
       if (!reply) {
         if (isDenied(failure)) throw deniedWork(failure, {gtrid, resource});
         throw new AssentError('UNAVAILABLE', `could not get the database kind of ${resource}, which is needed to ` +
-          `encode a Date or an array: ${failure.message}`, {resource, retryable: true});
+          `publish, or to encode a Date or an array: ${failure.message}`, {resource, retryable: true});
       }
       for (const {name, kind} of reply.resources) this.#kinds.set(name, kind);
     }

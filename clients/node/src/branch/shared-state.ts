@@ -5,6 +5,7 @@ import {AbortedError, AssentError, isAccessDenied, messageOf} from '../values/er
 import {isTransientAbort, type Abort} from '../values/outcome.js';
 import {Stop, type Signal} from '../values/signal.js';
 import type {Deadline} from '../values/time.js';
+import {Rollbacks} from './rollbacks.js';
 import {ServiceCalls} from './service-calls.js';
 
 /** How this process came to the transaction. */
@@ -41,7 +42,8 @@ export class SharedState {
   isSnapshot = false;
   /** The application has read the context, with which it can call other services at any later time. */
   contextWasRead = false;
-  readonly calls = new ServiceCalls(() => {
+  readonly rollbacks = new Rollbacks();
+  readonly calls = new ServiceCalls(this.rollbacks, () => {
     if (this.ended) return;
     this.doom('CLIENT_ROLLBACK', new AssentError('ABORTED', 'a rollback to a savepoint cannot undo a call to another ' +
       'service: make the call before the savepoint, or after its release', {gtrid: this.gtrid}));

@@ -14,7 +14,7 @@ interface PgResult { readonly rows?: {busy?: unknown}[] }
 
 export interface PgClient extends Pick<EventEmitter, 'prependListener' | 'off'> {
   readonly connection?: object;
-  query: (sql: string) => Promise<PgResult | PgResult[]>;
+  query: (sql: string, values?: unknown[]) => Promise<PgResult | PgResult[]>;
   end?(): unknown;
   getTransactionStatus?(): string | null;
   readonly host: string;
@@ -168,6 +168,9 @@ export function pgDriver(client: PgClient): Driver {
   };
   return {
     connection: client, family: 'pg', run, gate, runWatched: emitsNotices(client) ? runWatched : undefined,
+    // Bytes are sent in their text form, which does not depend on a client's support for binary parameters.
+    runWith: async (sql, parameters) => callAs('unguarded',
+      () => client.query(sql, parameters.map((one) => Buffer.isBuffer(one) ? `\\x${one.toString('hex')}` : one))),
     close: () => client.end?.(),
     cancel: () => { cancel(client, internals); },
     hasFailed: () => statusNow() === 'E',

@@ -48,6 +48,8 @@ export class Enlistments {
   readonly pools = new Map<Pool, Promise<Branch>>();
   /** By resource: the connections of scopes, including those that a nested scope is checking out. */
   readonly members = new Map<string, Savepoints | Promise<Savepoints>>();
+  /** By resource: the other connections. */
+  readonly branches = new Map<string, Branch>();
   /** The application has entered the transaction's scope, or has asked for its connections. */
   reached = false;
   /** The middleware has joined it, so the handler may not know that it runs in a transaction. */
@@ -56,7 +58,7 @@ export class Enlistments {
   suspended = false;
   /** It is that of `client.scope`. */
   hasMembers = false;
-  /** In the test mode: the resources that scopes have named. */
+  /** In the test mode: the resources that scopes and messages have named. */
   readonly named = new Set<string>();
   readonly #lent = new Map<string, object>();
   readonly #resources = new Set<string>();
@@ -93,6 +95,7 @@ export class Enlistments {
   add(branch: Branch, source = branch.held.source): void {
     const {held, guard, resource} = branch;
     this.#resources.add(resource);
+    this.branches.set(resource, branch);
     this.#lent.set(resource, held.lend(guard, source));
     this.guards.push(guard);
     this.recipients.set(held.driver.connection, guard.main);

@@ -7,9 +7,11 @@ import {currentLevel, type Level} from '../branch/level.js';
 import type {Links} from '../branch/links.js';
 import type {OwnBranches} from '../branch/own-branches.js';
 import type {EnlistOptions} from '../branch/pool.js';
+import {publishStatement} from '../branch/publish-sql.js';
 import {clientClosed} from '../values/activity.js';
 import {TEST_GTRID, TRANSACTION_HEADER, writeContext} from '../values/context.js';
 import {AssentError, invalid, UnknownOutcomeError} from '../values/errors.js';
+import type {PublishOptions} from '../values/message.js';
 import {checkNoMore, checkOptions, isArray, type OptionTypes} from '../values/options.js';
 import type {Outcome} from '../values/outcome.js';
 import type {Parameter} from '../values/parameters.js';
@@ -29,6 +31,7 @@ import {OutgoingCall} from './outgoing-call.js';
 import {CallEnding} from './parking/call-ending.js';
 import type {ParkedCall} from './parking/parked-call.js';
 import type {Promotion} from './promotion.js';
+import {Publisher} from './publisher.js';
 import {Registration} from './registration.js';
 import type {State} from './state.js';
 import {withTestCaller} from './test-callers.js';
@@ -178,6 +181,18 @@ export class Transaction<Own extends Connections = Connections> {
     const stream: RowStream<Row> = this.#operations.stream(`a stream on ${resource}`,
       this.#rows<Row>(resource, sql, parameters, extra, (more) => Object.assign(stream, more)));
     return stream;
+  }
+
+  /** Adds a message to a database's outbox, and returns its UUID. An agent delivers it after the commit. Bytes are
+   * sent unchanged, a string as UTF-8, and any other value as JSON. */
+  publish(destination: string, payload: unknown, options: PublishOptions = {}, ...extra: never[]): Promise<string> {
+    return new Publisher(this.enlistments, this.hooks, {
+      resources: () => this.#branches.keys(),
+      publish: (resource, message) => this.#operations.run(`publishing on ${resource}`, async () => {
+        if (this.#promotion ?? this.#call) await this.#reachAgents();
+        return this.#branch(resource).run([(postgres) => publishStatement(message, postgres)], false);
+      }),
+    }).publish(destination, payload, options, extra);
   }
 
   /** Opens a branch with options. Call it before the first statement on the resource. */
@@ -381,7 +396,7 @@ export class Transaction<Own extends Connections = Connections> {
   async #execute<Row>(resource: string, statements: readonly BatchStatement[],
     {keepOnError, last = false}: ExecuteOptions): Promise<Result<Row>[]> {
     if (this.#promotion ?? this.#call) await this.#reachAgents();
-    for (const {sql} of statements) this.#state.calls.noteStatement(resource, sql, true);
+    for (const {sql} of statements) this.#state.rollbacks.noteStatement(resource, sql, true);
     const results = await this.#branch(resource).run(
       statements.map(({sql, parameters = []}) => ({sql, parameters, keepOnError})), last && !this.#call);
     return results.map((result, index) => {

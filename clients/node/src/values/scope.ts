@@ -31,8 +31,13 @@ export interface Scope<Owner extends ScopeOwner = ScopeOwner> {
   readonly level?: object;
   /** By source: its resource and its transaction object in the enclosing calls of `client.scope`. */
   readonly objects?: ReadonlyMap<object, {readonly resource: string; readonly transaction: object}>;
-  /** The pools that had no connection for these calls. Each function reports a use, and returns the error. */
-  readonly unavailable?: ReadonlyMap<object, () => unknown>;
+  /** The resources of the innermost of these calls that names any. */
+  readonly resources?: readonly string[];
+  /** In the test mode: the resources that these calls have opened as read-only. */
+  readonly readOnly?: readonly string[];
+  /** By pool and by resource: the sources that got no connection. Each function reports a use, and returns the
+   * error. */
+  readonly unavailable?: ReadonlyMap<object | string, () => unknown>;
 }
 
 /** A call that `client.close` waits for. */

@@ -23,6 +23,11 @@ export async function main(): Promise<void> {
   const [again] = await client.batch(statements, {clientKey: 'k'});
   console.log(left, once, read.rows[0].id, again);
 
+  const id: string = await client.transaction((tx) => tx.publish('events', {id: 1}, {resource: 'orders', key: 1}));
+  // @ts-expect-error: the value of a header is a string.
+  await client.publish('events', id, {headers: {attempt: 1}});
+  console.log(client.publishedMessages().map(({bytes, key}) => [bytes?.length, key]));
+
   const connections = {
     a: new pg.Pool(), b: mysql.createPool({}), c: mysqlCallbacks.createPool({}), d: new pg.Client(),
     e: {connectionId: 7, run: (sql: string) => Promise.resolve(sql), close: () => undefined},

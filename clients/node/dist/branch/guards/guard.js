@@ -66,10 +66,11 @@ class Guard {
                 if (kind !== 'read' && !this.session.native) {
                     (0, level_js_1.currentLevel)(this.state)?.noteIrreversible(`a statement on ${this.resource} that bypassed its sources`);
                 }
+                const { resource, state: { rollbacks } } = this;
                 if (kind === 'begin' || kind === 'commit' || kind === 'rollback')
-                    this.state.calls.noteLocal(borrower, kind);
+                    rollbacks.noteLocal(resource, borrower, kind);
                 else
-                    this.state.calls.noteStatement(this, operation.sql, this.session.postgres);
+                    rollbacks.noteStatement(resource, operation.sql, this.session.postgres);
                 const admitted = this.#rules?.submit(borrower, operation, kind) ?? operation;
                 this.#queue.push(typeof admitted === 'string' ? { operation, borrower, kind, refusal: admitted } :
                     { operation: admitted, borrower, kind });

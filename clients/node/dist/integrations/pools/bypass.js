@@ -15,7 +15,7 @@ const scope_js_1 = require("../../values/scope.js");
 const plain_transactions_js_1 = require("./plain-transactions.js");
 const HAZARD = 'a write inside client.scope has bypassed its transaction objects, and commits independently of it';
 const REQUEST_HAZARD = "a joined request has written outside client.scope, independently of its caller's transaction";
-/** In the test mode, the frameworks of a scope run on ordinary checkouts. True: the outermost scope has named it. */
+/** In the test mode, the frameworks of a scope run on ordinary checkouts. */
 const testConnections = new WeakMap();
 /** The innermost call of `client.scope` that the running code is in. */
 function runningScope() {
@@ -60,18 +60,18 @@ function checkInTestMode(scope, pool, driver, sql) {
     const { enlistments, opening, level } = scope;
     const own = testConnections.get(enlistments) ?? new Map();
     testConnections.set(enlistments, own);
-    enlistments.state.calls.noteStatement(driver, sql, driver.family === 'pg');
-    if (opening.stage === 'opening') {
-        if (!own.has(driver))
-            own.set(driver, !level);
+    const { stage, resource } = opening;
+    if (stage === 'opening' && !own.has(driver))
+        own.set(driver, { resource, outermost: !level });
+    const connection = own.get(driver);
+    enlistments.state.rollbacks.noteStatement(connection?.resource ?? driver, sql, driver.family === 'pg');
+    if (stage === 'opening')
         return undefined;
-    }
-    const outermost = own.get(driver);
-    if (outermost === undefined)
+    if (!connection)
         return checkBypass(pool, sql, driver.family === 'pg');
     if (/^\s*(COMMIT|ROLLBACK|RELEASE)\b/i.test(sql))
         return undefined;
-    const error = enlistments.promotion?.noteTestStatement(driver, outermost);
+    const error = enlistments.promotion?.noteTestStatement(driver, connection.outermost);
     return error && refuse(enlistments, error);
 }
 /** The drivers lose the asynchronous context in their callbacks. An operation keeps it. */

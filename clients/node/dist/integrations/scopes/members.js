@@ -97,12 +97,15 @@ class Members {
     }
     #hooksMatter = () => !this.level?.failure && this.#waiting.some(({ framework }) => framework.hasListeners?.() ?? true);
     #callBody = (transactions, tx) => {
-        const objects = new Map((0, scope_js_1.currentScope)()?.objects);
+        const scope = (0, scope_js_1.currentScope)();
+        const named = this.participants.map(({ resource }) => resource);
+        const resources = named.length > 0 ? named : scope?.resources ?? [];
+        const objects = new Map(scope?.objects);
         for (const { resource, source } of this.participants) {
             objects.set(source, { resource, transaction: transactions[resource] });
         }
         // A query builder runs when it is awaited, which must happen in this context.
-        return (0, scope_js_1.within)({ objects, entered: (0, scope_js_1.currentScope)()?.opening }, async () => await this.body(transactions, tx));
+        return (0, scope_js_1.within)({ objects, resources, entered: scope?.opening }, async () => await this.body(transactions, tx));
     };
     /** The scope, or the join, has succeeded. Rejects with the error of a framework's hook. */
     async succeed() {
@@ -194,7 +197,7 @@ class Members {
             this.#transactions[resource] = transaction;
             return this.#nest(tx, index + 1);
         };
-        const unavailable = new Map((0, scope_js_1.currentScope)()?.unavailable).set(pool, use);
+        const unavailable = new Map((0, scope_js_1.currentScope)()?.unavailable).set(pool, use).set(resource, use);
         await (0, scope_js_1.within)({ unavailable }, () => framework.runUnconnected?.(work) ?? work(unusable(use)));
     }
     async #commit() {

@@ -35,7 +35,7 @@ async function runIn(tx, level, participant, work, committed) {
     if (outer)
         checkFits(participant, outer.participant);
     const framework = outer ? (0, frameworks_js_1.frameworkOf)(participant.resource, await outer.transaction, true) : participant.framework;
-    const opening = { stage: 'opening' };
+    const opening = { resource: participant.resource, stage: 'opening' };
     const staged = async (transaction) => {
         opening.stage = 'running';
         participant.onOpen?.(transaction);
@@ -83,12 +83,14 @@ async function runPlainly(tx, level, participants, body, check) {
     const named = (resource) => participants.some((one) => one.resource === resource);
     // The function may also use the transaction objects of enclosing scopes.
     const inherited = [...level ? openIn(level.parent ?? tx).values() : []].map(({ participant }) => participant);
+    const readOnly = [...(0, scope_js_1.currentScope)()?.readOnly ?? [],
+        ...participants.filter((one) => modesOf(one).readOnly).map(({ resource }) => resource)];
     const transactions = {};
     let result;
     let committed = false;
     const nest = async ([participant, ...others]) => {
         if (!participant) {
-            result = await body(transactions, tx);
+            result = await (0, scope_js_1.within)({ readOnly }, () => body(transactions, tx));
             check();
             committed = true;
             return;

@@ -88,8 +88,9 @@ export class Guard {
         if (kind !== 'read' && !this.session.native) {
           currentLevel(this.state)?.noteIrreversible(`a statement on ${this.resource} that bypassed its sources`);
         }
-        if (kind === 'begin' || kind === 'commit' || kind === 'rollback') this.state.calls.noteLocal(borrower, kind);
-        else this.state.calls.noteStatement(this, operation.sql, this.session.postgres);
+        const {resource, state: {rollbacks}} = this;
+        if (kind === 'begin' || kind === 'commit' || kind === 'rollback') rollbacks.noteLocal(resource, borrower, kind);
+        else rollbacks.noteStatement(resource, operation.sql, this.session.postgres);
         const admitted = this.#rules?.submit(borrower, operation, kind) ?? operation;
         this.#queue.push(typeof admitted === 'string' ? {operation, borrower, kind, refusal: admitted} :
           {operation: admitted, borrower, kind});

@@ -12,8 +12,11 @@ import {inPlainTransaction, notePlainStatement} from './plain-transactions.js';
 const HAZARD = 'a write inside client.scope has bypassed its transaction objects, and commits independently of it';
 const REQUEST_HAZARD = "a joined request has written outside client.scope, independently of its caller's transaction";
 
-/** In the test mode, the frameworks of a scope run on ordinary checkouts. True: the outermost scope has named it. */
-const testConnections = new WeakMap<Enlistments, Map<Driver, boolean>>();
+/** `outermost`: the outermost scope has named it. */
+interface TestConnection { readonly resource: string; readonly outermost: boolean }
+
+/** In the test mode, the frameworks of a scope run on ordinary checkouts. */
+const testConnections = new WeakMap<Enlistments, Map<Driver, TestConnection>>();
 
 /** The innermost call of `client.scope` that the running code is in. */
 export function runningScope(): Scope<Enlistments> | undefined {
@@ -62,17 +65,16 @@ export function checkBypass(pool: Pool, sql: string, postgres: boolean): Error |
 
 function checkInTestMode(scope: Scope<Enlistments>, pool: Pool, driver: Driver, sql: string): Error | undefined {
   const {enlistments, opening, level} = scope;
-  const own = testConnections.get(enlistments) ?? new Map<Driver, boolean>();
+  const own = testConnections.get(enlistments) ?? new Map<Driver, TestConnection>();
   testConnections.set(enlistments, own);
-  enlistments.state.calls.noteStatement(driver, sql, driver.family === 'pg');
-  if ((opening as Opening).stage === 'opening') {
-    if (!own.has(driver)) own.set(driver, !level);
-    return undefined;
-  }
-  const outermost = own.get(driver);
-  if (outermost === undefined) return checkBypass(pool, sql, driver.family === 'pg');
+  const {stage, resource} = opening as Opening;
+  if (stage === 'opening' && !own.has(driver)) own.set(driver, {resource, outermost: !level});
+  const connection = own.get(driver);
+  enlistments.state.rollbacks.noteStatement(connection?.resource ?? driver, sql, driver.family === 'pg');
+  if (stage === 'opening') return undefined;
+  if (!connection) return checkBypass(pool, sql, driver.family === 'pg');
   if (/^\s*(COMMIT|ROLLBACK|RELEASE)\b/i.test(sql)) return undefined;
-  const error = enlistments.promotion?.noteTestStatement(driver, outermost);
+  const error = enlistments.promotion?.noteTestStatement(driver, connection.outermost);
   return error && refuse(enlistments, error);
 }
 

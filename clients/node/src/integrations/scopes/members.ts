@@ -103,12 +103,15 @@ export class Members<T> {
     !this.level?.failure && this.#waiting.some(({framework}) => framework.hasListeners?.() ?? true);
 
   readonly #callBody: Body<T> = (transactions, tx) => {
-    const objects = new Map(currentScope()?.objects);
+    const scope = currentScope();
+    const named = this.participants.map(({resource}) => resource);
+    const resources = named.length > 0 ? named : scope?.resources ?? [];
+    const objects = new Map(scope?.objects);
     for (const {resource, source} of this.participants) {
       objects.set(source, {resource, transaction: transactions[resource] as object});
     }
     // A query builder runs when it is awaited, which must happen in this context.
-    return within({objects, entered: currentScope()?.opening}, async () => await this.body(transactions, tx));
+    return within({objects, resources, entered: scope?.opening}, async () => await this.body(transactions, tx));
   };
 
   /** The scope, or the join, has succeeded. Rejects with the error of a framework's hook. */
@@ -196,7 +199,7 @@ export class Members<T> {
       this.#transactions[resource] = transaction;
       return this.#nest(tx, index + 1);
     };
-    const unavailable = new Map(currentScope()?.unavailable).set(pool, use);
+    const unavailable = new Map(currentScope()?.unavailable).set(pool, use).set(resource, use);
     await within({unavailable}, () => framework.runUnconnected?.(work) ?? work(unusable(use)));
   }
 

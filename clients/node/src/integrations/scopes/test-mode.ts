@@ -7,7 +7,7 @@ import {otherModes} from '../../transaction/nested-member.js';
 import type {Transaction} from '../../transaction/transaction.js';
 import {invalid} from '../../values/errors.js';
 import {deferred, ignore} from '../../values/patch.js';
-import {within} from '../../values/scope.js';
+import {currentScope, within} from '../../values/scope.js';
 import {frameworkOf, type Body, type Participant} from './frameworks.js';
 
 interface Open {
@@ -46,7 +46,7 @@ async function runIn(tx: Transaction, level: Level | undefined, participant: Par
   const outer = level && enclosing(tx, level.parent, participant);
   if (outer) checkFits(participant, outer.participant);
   const framework = outer ? frameworkOf(participant.resource, await outer.transaction, true) : participant.framework;
-  const opening = {stage: 'opening' as Stage};
+  const opening = {resource: participant.resource, stage: 'opening' as Stage};
   const staged = async (transaction: object): Promise<void> => {
     opening.stage = 'running';
     participant.onOpen?.(transaction);
@@ -92,12 +92,14 @@ export async function runPlainly<T>(tx: Transaction, level: Level | undefined, p
   const named = (resource: string): boolean => participants.some((one) => one.resource === resource);
   // The function may also use the transaction objects of enclosing scopes.
   const inherited = [...level ? openIn(level.parent ?? tx).values() : []].map(({participant}) => participant);
+  const readOnly = [...currentScope()?.readOnly ?? [],
+    ...participants.filter((one) => modesOf(one).readOnly).map(({resource}) => resource)];
   const transactions: Record<string, object> = {};
   let result: T | undefined;
   let committed = false;
   const nest = async ([participant, ...others]: readonly Participant[]): Promise<void> => {
     if (!participant) {
-      result = await body(transactions, tx);
+      result = await within({readOnly}, () => body(transactions, tx));
       check();
       committed = true;
       return;
