@@ -40,6 +40,8 @@ type Client struct {
 	oldLeader     transaction.OldLeader
 	outage        transaction.Outage
 	testKeys      testKeys
+	testOutbox    testOutbox
+	postgresql    sync.Map // Whether each resource is of that kind, as far as Tx.Publish has asked.
 	safeguards    *values.Safeguards
 	pools         outside.Client
 	hosts         values.Hosts

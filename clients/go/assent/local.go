@@ -78,6 +78,7 @@ func (t *attempt) commitLocal() error {
 			". The local transaction may have committed: check the data before you repeat the work"})
 	}
 	t.leaveOwnToAgents()
+	t.client.testOutbox.commit(t.noted)
 	return t.report(Status{Outcome: Committed, Applied: true}, nil)
 }
 

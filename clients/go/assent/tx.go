@@ -83,6 +83,7 @@ type txState struct {
 	locking   bool // It has requested a named lock.
 	stuck     bool // Calls have ignored their cancellation, and own is no longer theirs to change.
 	callbacks []func()
+	noted     []*own.NotedMessage
 	status    Status
 }
 

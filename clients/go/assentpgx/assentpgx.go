@@ -40,9 +40,7 @@ type Handle struct{ branch own.Handle }
 
 // Exec is as in pgx.Tx.
 func (h *Handle) Exec(ctx context.Context, sql string, args ...any) (pgconn.CommandTag, error) {
-	return pgxshared.Run(ctx, h.branch, func(ctx context.Context, conn *pgx.Conn) (pgconn.CommandTag, error) {
-		return conn.Exec(ctx, sql, args...)
-	}, sql)
+	return pgxshared.Exec(ctx, h.branch, (*pgx.Conn).Exec, sql, args)
 }
 
 // Query is as in pgx.Tx. Close the rows before the next statement.

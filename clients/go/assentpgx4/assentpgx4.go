@@ -8,6 +8,7 @@ import (
 	"assent.example/assent.git/clients/go/internal/branch/own"
 	"assent.example/assent.git/clients/go/internal/branch/pgxshared"
 	"assent.example/assent.git/clients/go/internal/drivers"
+	"assent.example/assent.git/clients/go/internal/values/message"
 	"github.com/jackc/pgconn"
 	"github.com/jackc/pgproto3/v2"
 	"github.com/jackc/pgx/v4"
@@ -44,9 +45,7 @@ type Handle struct{ branch own.Handle }
 
 // Exec is as in pgx.Tx.
 func (h *Handle) Exec(ctx context.Context, sql string, args ...any) (pgconn.CommandTag, error) {
-	return pgxshared.Run(ctx, h.branch, func(ctx context.Context, conn *pgx.Conn) (pgconn.CommandTag, error) {
-		return conn.Exec(ctx, sql, args...)
-	}, sql)
+	return pgxshared.Exec(ctx, h.branch, (*pgx.Conn).Exec, sql, args)
 }
 
 // Query is as in pgx.Tx. Close the rows before the next statement.
@@ -77,6 +76,11 @@ func (h *Handle) CopyFrom(ctx context.Context, table pgx.Identifier, columns []s
 // transaction can still commit.
 func (h *Handle) Savepoint(ctx context.Context, f func() error) error {
 	return h.branch.Savepoint(ctx, f)
+}
+
+// Publish stores a message in the outbox of the handle's database, and returns its UUID.
+func Publish(ctx context.Context, h *Handle, m assent.Message) (id string, err error) {
+	return own.Publish(ctx, message.Draft(m), h.Exec)
 }
 
 // These are always nil, and supply any methods that pgx adds. See assentpgx/future.go.

@@ -117,6 +117,9 @@ func (h *Handle) execText(ctx context.Context, query string, args []any) (sql.Re
 }
 
 func (h *Handle) exec(ctx context.Context, query string, run func(*own.Call) (sql.Result, error)) (sql.Result, error) {
+	if p := own.PublicationOf(ctx, query); p != nil {
+		return driver.RowsAffected(1), h.publish(ctx, p)
+	}
 	call, err := h.branch.Enter(ctx, query)
 	if err != nil {
 		return nil, err

@@ -28,7 +28,8 @@ def database_environment(cluster: Cluster) -> Dict[str, str]:
             "GO_TEST_POSTGRESQL_USER": url.username or "",
             "GO_TEST_POSTGRESQL_DATABASE": url.path[1:],
             "GO_TEST_POSTGRESQL_DSN": f"{cluster.postgresql}?sslmode=disable",
-            "GO_TEST_MARIADB": mariadb, "GO_TEST_MARIADB_DSN": f"root@tcp({mariadb})/bank"}
+            "GO_TEST_MARIADB": mariadb, "GO_TEST_MARIADB_DATABASE": "bank",
+            "GO_TEST_MARIADB_DSN": f"root@tcp({mariadb})/bank"}
 
 
 def _report(line: str) -> None:

@@ -7,6 +7,7 @@ import unittest
 from assent_testkit.cluster import shared
 from assent_testkit.solo import solo
 from go_programs import ROOT, database_environment, run_tests, run_unit_tests
+from outbox_servers import outbox_environment
 
 
 class Module(unittest.TestCase):
@@ -30,6 +31,6 @@ class Module(unittest.TestCase):
                    "GO_TEST_METRICS": servers.node.options["http_listen"],
                    "ASSENT_BIN": os.environ["ASSENT_BIN"],
                    **{name: os.getenv(name, "") for name in ("GO_TEST_SEED", "GO_TEST_PROGRAMS")},
-                   **database_environment(shared())},
+                   **database_environment(shared()), **outbox_environment()},
                   "-test.parallel=8",  # The parallel tests only wait for timers.
                   "-test.run", os.getenv("GO_TEST_RUN", "."))

@@ -78,7 +78,7 @@ func postgresqlURL(address string) string {
 func openSQL(t *testing.T, driverName, address string) *sql.DB {
 	name := postgresqlURL(address)
 	if driverName == "mysql" {
-		name = "root@tcp(" + address + ")/bank"
+		name = "root@tcp(" + address + ")/" + os.Getenv("GO_TEST_MARIADB_DATABASE")
 	}
 	pool, err := sql.Open(driverName, name)
 	must(t, err)

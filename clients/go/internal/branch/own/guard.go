@@ -24,6 +24,7 @@ type guard struct {
 	savepoints  map[string]bool // Those that were set before failure.
 	stack       savepointStack
 	statements  map[io.Closer]*Tx // With the Tx that has prepared each, or nil.
+	noted       []*NotedMessage   // Including the undone ones.
 }
 
 func (g *guard) record(failure *Failure) {
@@ -36,6 +37,9 @@ func (g *guard) track(commands []sqltext.Command, succeeded bool, origin savepoi
 	for _, command := range commands {
 		if succeeded {
 			g.stack.track(command, origin)
+		}
+		if succeeded && command.Verb == sqltext.RollbackTo {
+			g.undoMessages(g.stack.find(command.Name))
 		}
 		switch {
 		case command.Verb == sqltext.Savepoint && succeeded && g.failure == nil:
@@ -195,7 +199,8 @@ func (c *Call) End(err error) error {
 	}
 	var origin savepoint
 	if len(c.commands) > 0 {
-		origin = savepoint{tx: c.tx, at: len(b.history.authors), since: b.settings.Nesting.checkpoint(c.tx)}
+		origin = savepoint{tx: c.tx, at: len(b.history.authors), since: b.settings.Nesting.checkpoint(c.tx),
+			messages: len(b.guard.noted)}
 	}
 	b.guard.track(c.commands, err == nil, origin)
 	c.ended = true

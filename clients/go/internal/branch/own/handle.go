@@ -47,6 +47,10 @@ type Host interface {
 	Account() *receipts.Account
 	// Collect replaces BeginCall for such a call.
 	Collect(receipts.Request) (header string, call *receipts.Call, err error)
+	// TraceParent is the trace context for messages, or "".
+	TraceParent() string
+	// Note adds a message that the test mode records at the commit, unless it is undone.
+	Note(*NotedMessage)
 }
 
 // HostKey is the context key of a Host, or of the mark that replaces it in package outside.
@@ -130,8 +134,7 @@ func (h Handle) Borrow() (*Call, error) { return h.admit(context.Background(), n
 
 func (h Handle) admit(ctx, request context.Context, texts []string) (*Call, error) {
 	if h.host == nil {
-		return nil, values.Invalid("%s: the transaction is nil: use the one of Run or Join. FromContext returns nil "+
-			"for a request without the header assent-transaction", h.source.Resource)
+		return nil, h.refuseNilTransaction()
 	}
 	if h.tx != nil {
 		request = h.tx.ctx
@@ -141,4 +144,9 @@ func (h Handle) admit(ctx, request context.Context, texts []string) (*Call, erro
 		call.tolerant, call.tx = h.tolerant, h.tx
 	}
 	return call, err
+}
+
+func (h Handle) refuseNilTransaction() error {
+	return values.Invalid("%s: the transaction is nil: use the one of Run or Join. FromContext returns nil "+
+		"for a request without the header assent-transaction", h.source.Resource)
 }

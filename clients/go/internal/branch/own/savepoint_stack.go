@@ -5,6 +5,7 @@ import "assent.example/assent.git/clients/go/internal/branch/sqltext"
 // savepoint is one that exists in the session.
 type savepoint struct {
 	name     string
+	messages int  // The length of guard.noted.
 	internal bool // It belongs to undo points. The other fields are for those that the application sets.
 	tx       *Tx  // Nil outside a Tx.
 	at       int  // As in undoPoint.

@@ -95,6 +95,7 @@ func (b *Branch) setSavepoint(ctx context.Context) (*savepoint, error) {
 		kept--
 	}
 	set := &savepoint{name: fmt.Sprint("ASSENT_TX_", kept+1), internal: true} // sqltext reports names in upper case.
+	set.messages = len(b.guard.noted)
 	var statements []string
 	if kept < len(stack) && b.session.PostgreSQL { // MariaDB and MySQL replace a savepoint of the same name.
 		statements = append(statements, "RELEASE SAVEPOINT "+set.name)
@@ -172,6 +173,7 @@ func (b *Branch) undo(ctx context.Context, owner unit) error {
 		return ErrRolledBack
 	}
 	b.history.keep(start.at)
+	b.guard.undoMessages(start.savepoint)
 	b.guard.failure, b.guard.rolledBack = nil, failure != nil || b.guard.rolledBack
 	return nil
 }

@@ -65,6 +65,18 @@ func Run[Conn, Result any](ctx context.Context, branch own.Handle, send func(con
 	return result, call.End(err)
 }
 
+// Exec takes the method expression of pgx.Conn.Exec.
+func Exec[Conn, Tag any](ctx context.Context, branch own.Handle, exec func(Conn, context.Context, string, ...any) (Tag, error),
+	sql string, args []any) (tag Tag, err error) {
+	if p := own.PublicationOf(ctx, sql); p != nil {
+		return tag, branch.Publish(ctx, p, func(call *own.Call, sql string, args []any) error {
+			_, err := exec(ConnOf[Conn](call), call.Context(), sql, args...)
+			return err
+		})
+	}
+	return Run(ctx, branch, func(ctx context.Context, conn Conn) (Tag, error) { return exec(conn, ctx, sql, args...) }, sql)
+}
+
 // ClosedError is the error of reading a closed result.
 func ClosedError(guard Guard) error {
 	if err := guard.Err(); err != nil {
