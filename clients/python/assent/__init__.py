@@ -13,6 +13,7 @@ from ._transaction.batch import BatchResult
 from ._transaction.outgoing import Call, acknowledge
 from ._transaction.shared import Patience
 from ._transport.tls_files import Tls
+from ._values.message import Message
 from ._values.parameters import Json
 from ._values.results import Row, Rows
 from .aio import AsyncClient, AsyncSnapshot, AsyncTransaction
@@ -29,9 +30,9 @@ __all__ = [
     "AsyncClient", "AsyncLock", "AsyncSnapshot", "AsyncTransaction", "AtomicityViolated",
     "BatchResult", "BranchCause", "Call", "Client", "Error", "IncompleteAnswer", "InvalidArgument",
     "JoinTooLate", "Json", "KeyInUse", "KeyMismatch", "Lock", "LockLost", "LockNotAvailable",
-    "Outcome", "OutcomeUnknown", "Patience", "Pending", "Result", "Row", "Rows", "Session",
-    "Snapshot", "StatementError", "Tls", "Transaction", "Unavailable", "acknowledge", "current",
-    "detached", "headers",
+    "Message", "Outcome", "OutcomeUnknown", "Patience", "Pending", "Result", "Row", "Rows",
+    "Session", "Snapshot", "StatementError", "Tls", "Transaction", "Unavailable", "acknowledge",
+    "current", "detached", "headers",
 ]
 
 _frameworks.install()

@@ -6,17 +6,19 @@ from typing import (Any, AsyncIterator, Awaitable, Callable, Iterable, List, Map
 
 from . import context
 from ._api.ask import ask
-from ._api.handle import Batch, Handle, batch_statements, operation
+from ._api.handle import Batch, Handle, batch_statements, must_be_awaited, operation
 from ._api.repeat import repeat
 from ._branch.agent_branch import Statement
 from ._transaction.batch import BatchCall, BatchResult
 from ._transaction.locks import LockOptions
 from ._transaction.modes import new_join, new_transaction
+from ._transaction.publishing import publish
 from ._transaction.shared import Patience, Shared
 from ._transaction.snapshot import SnapshotCore
 from ._transport.agents import Addresses
 from ._transport.io import AsyncIo
 from ._transport.tls_files import Tls
+from ._values.message import Key, Message
 from ._values.options import BeginOptions, SessionOptions
 from ._values.placeholders import collect
 from ._values.results import Row, Rows
@@ -77,6 +79,14 @@ class AsyncTransaction(Handle):
                 return
             for row in rows:
                 yield row
+
+    @must_be_awaited
+    async def publish(self, resource: str, destination: str, payload: Any = None, *,
+                      key: Optional[Key] = None, content_type: Optional[str] = None,
+                      headers: Optional[Mapping[str, str]] = None, route: Optional[str] = None,
+                      tombstone: bool = False) -> str:
+        return await publish(self._core, resource, destination, payload, key, content_type,
+                             headers, route, tombstone)
 
     @operation
     async def open(self, resource: str, *, isolation: Optional[str] = None,
@@ -168,6 +178,10 @@ class AsyncClient:
 
     async def close(self) -> None:
         await self._shared.close()
+
+    @property
+    def published(self) -> List[Message]:
+        return self._shared.published
 
     def transaction(self, *, label: str = "", client_key: str = "", timeout: float = 0,
                     protocol: str = "2pc", connections: Optional[Mapping[str, Any]] = None,

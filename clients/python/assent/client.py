@@ -12,11 +12,13 @@ from ._branch.agent_branch import RowStream, Statement
 from ._transaction.batch import BatchCall, BatchResult
 from ._transaction.locks import LockOptions
 from ._transaction.modes import new_join, new_transaction
+from ._transaction.publishing import publish
 from ._transaction.shared import Patience, Shared
 from ._transaction.snapshot import SnapshotCore
 from ._transport.agents import Addresses
 from ._transport.io import BlockingIo, finish
 from ._transport.tls_files import Tls
+from ._values.message import Key, Message
 from ._values.options import BeginOptions, SessionOptions
 from ._values.placeholders import collect
 from ._values.results import Row, Rows
@@ -98,6 +100,21 @@ class Transaction(Handle):
             if rows is None:
                 return
             yield from rows
+
+    def publish(self, resource: str, destination: str, payload: Any = None, *,
+                key: Optional[Key] = None, content_type: Optional[str] = None,
+                headers: Optional[Mapping[str, str]] = None, route: Optional[str] = None,
+                tombstone: bool = False) -> str:
+        """Adds a message to the resource's outbox, and returns its UUID. It is delivered if the
+        transaction commits. The call uses the resource's enlisted connection, or else its agent.
+
+        payload: bytes are sent unchanged, a string as UTF-8, and any other value as JSON.
+        key: messages with one key stay in order, and their transactions wait for each other.
+        content_type: by default application/octet-stream, text/plain or application/json.
+        route: a Kafka topic or a RabbitMQ routing key that the destination allows.
+        tombstone: sends a Kafka record with a key and no payload."""
+        return finish(publish(self._core, resource, destination, payload, key, content_type,
+                              headers, route, tombstone))
 
     @operation
     def open(self, resource: str, *, isolation: Optional[str] = None, read_only: bool = False,
@@ -232,6 +249,12 @@ class Client:
     def close(self) -> None:
         """Waits for the blocks, batches and commits of other threads, and disconnects."""
         finish(self._shared.close())
+
+    @property
+    def published(self) -> List[Message]:
+        """In test mode, the messages of committed transactions, in the order of the commits. Call
+        its clear() before each test."""
+        return self._shared.published
 
     def transaction(self, *, label: str = "", client_key: str = "", timeout: float = 0,
                     protocol: str = "2pc", connections: Optional[Mapping[str, Any]] = None,

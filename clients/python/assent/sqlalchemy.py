@@ -12,7 +12,7 @@ database, and commit() then commits all of them atomically.
 session_class() supersedes register(), with which only the end of an Assent block commits.
 """
 import weakref
-from typing import Any, Collection, Dict, Optional
+from typing import Any, Collection, Dict, Mapping, Optional
 
 from sqlalchemy.dialects import plugins
 from sqlalchemy.engine import Engine
@@ -21,14 +21,16 @@ from sqlalchemy.orm import Session, scoped_session
 from ._integrations import starlette_responses
 from ._integrations.alchemy_errors import translating
 from ._integrations.sqlalchemy import calling, dialect, lifecycle
+from ._integrations.sqlalchemy.publishing import Outbox
 from ._integrations.sqlalchemy.scope import Settings
 from ._integrations.sqlalchemy.session import ScopeSession, extend
 from ._transaction import callers
+from ._values.message import Key
 from .aio import AsyncClient
 from .client import Client
 from .errors import InvalidArgument
 
-__all__ = ["headers", "register", "session_class", "transaction"]
+__all__ = ["declare_destinations", "headers", "publish", "register", "session_class", "transaction"]
 
 # The engines of register(), by dialect object, which an engine shares only with its
 # execution_options() copies. Test suites clear it, because no function unregisters an engine.
@@ -72,11 +74,15 @@ def transaction(session: Any) -> Any:
     """The Transaction or AsyncTransaction to which the session's work belongs, for named locks,
     on_commit and statements through agents. It begins the session's transaction if necessary.
     For an AsyncSession: await session.run_sync(assent.sqlalchemy.transaction)."""
-    session = session() if isinstance(session, scoped_session) else session
-    if not isinstance(session, ScopeSession):
-        raise InvalidArgument(f"session is {session!r}: pass a Session of session_class. For an "
+    return lifecycle.handle(_scope_session(session))
+
+
+def _scope_session(session: Any) -> ScopeSession:
+    found = session() if isinstance(session, scoped_session) else session
+    if not isinstance(found, ScopeSession):
+        raise InvalidArgument(f"session is {found!r}: pass a Session of session_class. For an "
                               "AsyncSession, pass this function to its run_sync()")
-    return lifecycle.handle(session)
+    return found
 
 
 def headers(session: Any) -> Dict[str, str]:
@@ -88,6 +94,25 @@ def headers(session: Any) -> Dict[str, str]:
         session.assent_scope.wait(found._core.promote())
     result: Dict[str, str] = found.headers()
     return result
+
+
+def publish(session: Any, destination: str, payload: Any = None, *, key: Optional[Key] = None,
+            content_type: Optional[str] = None, headers: Optional[Mapping[str, str]] = None,
+            route: Optional[str] = None, tombstone: bool = False, bind: Any = None) -> str:
+    """Like Transaction.publish, as a write of the session. Returns the message's UUID.
+    For an AsyncSession: await session.run_sync(assent.sqlalchemy.publish, destination, payload).
+
+    bind: the engine whose outbox takes the message, or a mapped class of that engine. The default
+        is the session's own `bind`."""
+    return Outbox(_scope_session(session), bind).publish(destination, payload, key, content_type,
+                                                         headers, route, tombstone)
+
+
+def declare_destinations(session: Any, *names: str, bind: Any = None) -> None:
+    """For tests of code that calls the SQL routines itself: registers destinations in the outbox of
+    a test database, which no agent serves, as a write of the session. It is refused outside test
+    mode."""
+    Outbox(_scope_session(session), bind).declare(names)
 
 
 def register(engine: Any, resource: Optional[str]) -> None:

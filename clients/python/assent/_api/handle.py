@@ -28,18 +28,28 @@ def operation(method: Method) -> Method:
             return method(self, *args, **kwargs)
 
     @functools.wraps(method)
+    async def asynchronous(self: "Handle", *args: Any, **kwargs: Any) -> Any:
+        with self._core.working():
+            return await method(self, *args, **kwargs)
+
+    return cast(Method, must_be_awaited(asynchronous) if inspect.iscoroutinefunction(method)
+                else blocking)
+
+
+def must_be_awaited(method: Method) -> Method:
+    """The call prevents the commit if it is never awaited."""
+    @functools.wraps(method)
     def asynchronous(self: "Handle", *args: Any, **kwargs: Any) -> Any:
         async def awaited() -> Any:
             self._core.operations.discard(unawaited)
-            with self._core.working():
-                return await method(self, *args, **kwargs)
+            return await method(self, *args, **kwargs)
 
         unawaited = object()
         self._core.operations.add(unawaited)
         return awaited()
 
     private.mark_async(asynchronous)
-    return cast(Method, asynchronous if inspect.iscoroutinefunction(method) else blocking)
+    return cast(Method, asynchronous)
 
 
 def batch_statements(batch: Batch) -> List[Statement]:

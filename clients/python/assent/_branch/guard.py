@@ -11,6 +11,7 @@ from .._drivers.screening import (Command, Verb, commands, is_plain, why_not_ser
 from ..errors import Aborted, Error, InvalidArgument
 from ..outcome import BranchCause
 from .calls import Calls, Savepoints
+from .recording import Recording, undo_since
 
 _lock = threading.RLock()  # Never held during I/O.
 os.register_at_fork(before=_lock.acquire, after_in_parent=_lock.release,
@@ -52,6 +53,7 @@ class Guard:
         self.failure: Optional[Aborted] = None  # The first one that has not been undone.
         self.last_failure: Optional[Aborted] = None  # Even if it has been undone.
         self.calls: Optional[Calls] = None  # The unit's, if the guard intercepts.
+        self.recordings: List[Recording] = []  # In test mode.
         self._moments = Savepoints()
         self._fatal = False
         self._savepoints: Set[str] = set()  # Those that were set before `failure`.
@@ -189,6 +191,7 @@ class Guard:
                 self._moments.note(name)
             elif verb is Verb.ROLLBACK_TO and self.calls is not None:
                 self.calls.note_rollback(self._moments.moment(name))
+                undo_since(self.recordings, self._moments.moment(name))
             if verb is Verb.SAVEPOINT and self.failure is None:
                 self._savepoints.add(name)
             elif verb is Verb.SAVEPOINT:

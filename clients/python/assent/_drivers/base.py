@@ -1,6 +1,7 @@
 """What a branch needs from a connection, whatever its driver."""
 import enum
 from abc import ABC, abstractmethod
+from contextlib import closing
 from typing import Any, Callable, NamedTuple, Optional, Sequence
 
 from .._transport.io import Io
@@ -50,6 +51,7 @@ class Driver(ABC):
 
     package = ""  # The module of the driver, if Assent can intercept its calls.
     asynchronous = False
+    placeholder = "%s"  # A format for the number of a parameter, which counts from 1.
     multi_statement = False  # execute() accepts several statements in one string.
     interruptible = False  # terminate() is safe while a call is running.
     commit_guard = False  # The database itself has to refuse COMMIT.
@@ -84,6 +86,11 @@ class Driver(ABC):
     def execute(self, sql: str) -> Any:
         """Runs a statement. A coroutine function if the driver is asynchronous."""
 
+    def execute_with(self, sql: str, parameters: Sequence[Any]) -> Any:
+        """Like execute(), with parameters. It discards the result."""
+        with closing(self.connection.cursor()) as cursor:
+            cursor.execute(sql, parameters)
+
     @abstractmethod
     def terminate(self) -> None:
         """Closes the connection without resetting the session."""
@@ -91,13 +98,20 @@ class Driver(ABC):
     async def run(self, io: Io, sql: str) -> Any:
         return await self._call(io, self.execute, sql)
 
+    async def run_guarded(self, io: Io, sql: str, parameters: Sequence[Any]) -> None:
+        """Runs a statement on behalf of the application, so it passes the connection's guard."""
+        await self._dispatch(io, self.execute_with, sql, parameters)
+
     async def _call(self, io: Io, method: Callable[..., Any], *arguments: Any) -> Any:
         with exempt(self.connection):
-            if io.blocks and not self.asynchronous:
-                return method(*arguments)
-            call = (io.outside if self.asynchronous else io.unqueued)(method, *arguments)
-            # A cancelled call would continue in its thread, concurrently with the rollback.
-            return await (call if self.asynchronous else io.shielded(call))
+            return await self._dispatch(io, method, *arguments)
+
+    async def _dispatch(self, io: Io, method: Callable[..., Any], *arguments: Any) -> Any:
+        if io.blocks and not self.asynchronous:
+            return method(*arguments)
+        call = (io.outside if self.asynchronous else io.unqueued)(method, *arguments)
+        # A cancelled call would continue in its thread, concurrently with the rollback.
+        return await (call if self.asynchronous else io.shielded(call))
 
     async def run_paused(self, io: Io, sql: str) -> None:
         """Runs a statement without a result, in a step of Io.together."""

@@ -3,7 +3,7 @@ level to an XA branch, and refuses XA START inside a transaction."""
 import sys
 from abc import abstractmethod
 from contextlib import suppress
-from typing import Any
+from typing import Any, Sequence
 
 from .._transport.io import Io, pause
 from .._values import private
@@ -168,3 +168,7 @@ class Aiomysql(Mysql):
         async with self.connection.cursor() as cursor:
             await cursor.execute(sql)
             return list(await cursor.fetchall()) if cursor.description else None
+
+    async def execute_with(self, sql: str, parameters: Sequence[Any]) -> None:
+        async with self.connection.cursor() as cursor:
+            await cursor.execute(sql, parameters)

@@ -298,10 +298,14 @@ class AsyncPsycopg(Psycopg):
     async def execute(self, sql: str) -> Any:
         return await self.connection.execute(sql, prepare=False)
 
+    async def execute_with(self, sql: str, parameters: Sequence[Any]) -> None:
+        await self.connection.execute(sql, parameters)
+
 
 class Asyncpg(Postgresql):
     package = "asyncpg"
     asynchronous = interruptible = True
+    placeholder = "${}"
     _notices = AsyncpgNotices
 
     def __init__(self, connection: Any) -> None:
@@ -350,6 +354,9 @@ class Asyncpg(Postgresql):
 
     async def execute(self, sql: str) -> None:
         await self.connection.execute(sql)
+
+    async def execute_with(self, sql: str, parameters: Sequence[Any]) -> None:
+        await self.connection.execute(sql, *parameters)
 
     async def tell(self, io: Io, statements: Sequence[str]) -> str:
         # Only prepared statements return rows, and one for each gid would flush the driver's cache.

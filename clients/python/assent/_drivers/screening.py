@@ -60,7 +60,8 @@ _PLAIN = re.compile(r"\s*(?:SELECT|INSERT|UPDATE|DELETE|WITH)\b", re.I)
 _LEVEL = re.compile(r"(?:ISOLATION LEVEL )?(?:SERIALIZABLE|REPEATABLE READ|READ \w*COMMITTED) ?")
 _READS = frozenset({"SELECT", "WITH", "VALUES", "TABLE", "SHOW", "EXPLAIN", "DESCRIBE", "(", "SET",
                     "PRAGMA", "BEGIN", "SAVEPOINT", "RELEASE", "ROLLBACK"})
-_WRITING_FUNCTIONS = frozenset({"ASSENT_PUBLISH", "ASSENT_STEP", "PG_NOTIFY"})
+_WRITING_FUNCTIONS = frozenset({"ASSENT_PUBLISH", "ASSENT_PUBLISH_MESSAGE", "ASSENT_STEP",
+                                "PG_NOTIFY"})
 _WRITES = frozenset({"INTO", "UPDATE", "DELETE"})
 _CHANGE = re.compile(r"\s*(INSERT|UPDATE|DELETE)\s", re.I)
 _NEEDS_LEXER = re.compile(r"\b(?:INTO|UPDATE|DELETE|SHARE)\b|/\*|--|#|\.\s", re.I)

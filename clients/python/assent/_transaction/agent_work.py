@@ -77,6 +77,15 @@ class AgentWork:
                                   "before its first statement", gtrid=self._unit.gtrid)
         await self.branch(resource, options).open()
 
+    async def is_postgresql(self, resource: str) -> bool:
+        """For a statement that depends on the kind of database. It may open the branch."""
+        unit, kinds = self._unit, self._unit.shared.kinds
+        if not kinds.knows(resource):
+            await unit.ensure_gtrid()
+            await self.branch(resource).open()
+            await kinds.learn(resource, unit.gtrid, unit.deadline)
+        return kinds.is_postgresql(resource)
+
     async def settle(self) -> None:
         for branch in list(self._branches.values()):
             await branch.settle()

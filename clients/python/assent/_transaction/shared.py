@@ -19,6 +19,7 @@ from .._transport.tls_files import Tls, security_of
 from .._values import replies
 from .._values.hosts import Entries, Hosts
 from .._values.log import log
+from .._values.message import Message
 from .._values.safeguards import Safeguards
 from .._values.service import ServiceOptions
 from ..errors import AccessDenied, Error, InvalidArgument
@@ -82,6 +83,7 @@ class Shared:
                 raise InvalidArgument(f"{name} is {value!r}: pass True or False")
         self.local_first = local_first
         self.test_mode = test_mode
+        self._published: List[Message] = []
         self.safeguards = Safeguards(safeguards)
         self.hosts = Hosts(propagate_to)
         if self.hosts:
@@ -124,6 +126,13 @@ class Shared:
         self.open_joins = OpenJoins(self.coordinators, patience.rollback)
         self._leave = functools.partial(_leave, self.open_joins, self.reports, self.attendance)
         weakref.finalize(self, self._leave)  # For a client that is not closed, or is used again.
+
+    @property
+    def published(self) -> List[Message]:
+        if not self.test_mode:
+            raise InvalidArgument("messages are recorded only in test mode: create the client "
+                                  "with test_mode=True")
+        return self._published
 
     @staticmethod
     def any_list() -> bool:

@@ -33,6 +33,7 @@ from ..v1 import common_pb2
 from ..v1.transaction_service_pb2 import RollbackRequest
 from . import callbacks, locks
 from .agent_work import AgentWork
+from .beginning import trace_headers
 from .borrowing import Borrowed, call_pool
 from .carrying import Callback, carry
 from .registration import Registration
@@ -127,6 +128,11 @@ class Unit(scope.Scope):
     def isolation(self) -> Optional[str]:
         """None in a join, which is not told the level."""
         return self._options.isolation
+
+    @property
+    def trace_context(self) -> str:
+        """For its messages. Unlike `traceparent`, it is known before a promotion."""
+        return trace_headers(self._options.traceparent).get("traceparent", "")
 
     @property
     def keyed(self) -> bool:

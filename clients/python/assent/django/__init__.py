@@ -17,10 +17,11 @@ from ._declarations import distributed
 from ._join_middleware import JoinMiddleware
 from ._lifespan import Lifespan
 from ._middleware import Middleware
+from ._publishing import declare_destinations, publish
 from ._transactions import atomic, join, run
 
-__all__ = ["JoinMiddleware", "Lifespan", "Middleware", "atomic", "client", "distributed", "join",
-           "run"]
+__all__ = ["JoinMiddleware", "Lifespan", "Middleware", "atomic", "client",
+           "declare_destinations", "distributed", "join", "publish", "run"]
 
 _own_backends.load_before_first_connection()
 _plain_blocks.register()

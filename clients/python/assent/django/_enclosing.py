@@ -27,13 +27,13 @@ def mark_blocks_of_middleware(stack: ExitStack, wrappers: Iterable[Any]) -> None
     """Called before the view. The marks last until the stack closes."""
     for wrapper in wrappers:
         if wrapper.in_atomic_block and (
-                _blocks_in_test(wrapper) if is_test_mode() else
+                blocks_in_test(wrapper) if is_test_mode() else
                 isinstance(wrapper, ScopeMixin) and not wrapper.block_predates_request):
             wrapper.in_block_of_middleware = True
             stack.callback(setattr, wrapper, "in_block_of_middleware", False)
 
 
-def _blocks_in_test(wrapper: Any) -> int:
+def blocks_in_test(wrapper: Any) -> int:
     """The atomic blocks that are not those of a TestCase. Django tells them apart since 4.1."""
     return sum(not private.DJANGO_FROM_TESTCASE.find(block, True)
                for block in getattr(wrapper, "atomic_blocks", ()))
@@ -41,7 +41,7 @@ def _blocks_in_test(wrapper: Any) -> int:
 
 def surrounded_in_test(wrappers: Iterable[Any]) -> Optional[Any]:
     """In test mode, a database whose atomic block would prevent a scope in production."""
-    inside = [wrapper for wrapper in wrappers for _ in range(_blocks_in_test(wrapper))]
+    inside = [wrapper for wrapper in wrappers for _ in range(blocks_in_test(wrapper))]
     adopted = len(inside) == 1 and getattr(inside[0], "in_block_of_middleware", False)
     return inside[0] if inside and not adopted else None
 

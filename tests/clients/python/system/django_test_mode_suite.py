@@ -7,8 +7,10 @@ from unittest import mock
 
 import assent
 import assent.django
+import django
 import django_setup
 import pytest
+from assent.django import publish
 from django.core.exceptions import ImproperlyConfigured
 from django.core.handlers.wsgi import WSGIHandler
 from django.db import IntegrityError, connections, transaction
@@ -16,6 +18,7 @@ from django.http import HttpResponse
 from django.test import Client, SimpleTestCase, TestCase, TransactionTestCase, utils
 from django.urls import path
 from entries import sample
+from outbox_setup import texts
 from resumed_setup import call
 
 ALIASES = ("default", "stock")
@@ -55,6 +58,7 @@ def view(request: Any, value: str) -> Any:
         return HttpResponse(Entry.objects.count())
     with assent.django.atomic():
         add(value)
+        publish("events", value)
     if value == "raise":
         raise ZeroDivisionError
     return HttpResponse(assent.headers()[assent.HEADER])
@@ -70,6 +74,10 @@ class Common:
         for alias in ALIASES:
             self.assertEqual([row.v for row in Entry.objects.using(alias).order_by("v")],
                              list(values))
+
+    def setUp(self) -> None:
+        self.published = assent.django.client().published
+        self.published.clear()
 
     def tearDown(self) -> None:
         for alias in ALIASES:  # Django flushes only the tables of installed applications.
@@ -98,6 +106,58 @@ class Common:
         self.assertEqual(joined.status_code, 200)
         self.assertIsNone(assent.current())
         self.assert_kept("a", "b")
+        self.assertEqual(texts(self.published), "a b")
+
+    def test_messages_of_scopes(self: Any) -> None:
+        for alias in ALIASES:
+            self.published.clear()
+            with assent.django.atomic():
+                with transaction.atomic(alias):
+                    publish("events", "a", using=alias)
+                with suppress(LookupError), assent.django.atomic():
+                    with transaction.atomic(alias):
+                        publish("events", "released and undone", using=alias)
+                    raise LookupError
+                savepoint = transaction.savepoint(alias)
+                publish("events", "undone without a block", using=alias)
+                transaction.savepoint_rollback(savepoint, alias)
+                publish("events", "b", using=alias)
+                self.assertEqual(self.published, [])
+            with suppress(LookupError), assent.django.atomic():
+                publish("events", "raised", using=alias)
+                raise LookupError
+            for marked in ALIASES:
+                with assent.django.atomic():
+                    publish("events", "marked", using=alias)
+                    transaction.set_rollback(True, marked)
+            assent.django.run(lambda _: publish("events", "c", using=alias))
+            self.assertEqual(texts(self.published), "a b c")
+
+    @unittest.skipIf(django.VERSION < (4, 1), "Django can't tell the blocks of a TestCase")
+    def test_messages_of_plain_blocks(self: Any) -> None:
+        with self.assertRaisesRegex(assent.InvalidArgument, "outside a transaction"):
+            publish("events", "autocommit")
+        with suppress(LookupError), transaction.atomic():
+            publish("events", "raised")
+            raise LookupError
+        with suppress(LookupError), transaction.atomic():
+            transaction.on_commit(mock.Mock(side_effect=LookupError))
+            publish("events", "a")
+            publish("events", "b")
+        with transaction.atomic(savepoint=False):
+            publish("events", "c")
+        self.assertEqual(texts(self.published), "a b c")
+
+    def test_message_outside_the_scope_is_refused(self: Any) -> None:
+        with self.assertRaisesRegex(assent.InvalidArgument, "'stock'"):
+            with transaction.atomic("stock"), assent.django.atomic("default"):
+                publish("events", "", using="stock")
+        with self.assertRaisesRegex(assent.InvalidArgument, "assent.django.publish"):
+            with assent.django.atomic() as tx:
+                tx.publish("bank_pg", "events", "")
+        with self.assertRaisesRegex(assent.InvalidArgument, "'sqlite' has no outbox"):
+            assent.django.declare_destinations("events", using="stock")
+        self.assertEqual(self.published, [])
 
     def test_failed_call_needs_an_acknowledgement(self: Any) -> None:
         def converse(acknowledge: bool) -> None:
@@ -127,6 +187,7 @@ class RolledBack(Common, TestCase):  # type: ignore[misc]
         hook = mock.Mock()
         with self.captureOnCommitCallbacks() as captured, assent.django.atomic():
             transaction.on_commit(hook)
+            publish("events", "")
         self.assertEqual((captured, hook.called), ([hook], False))
 
     def test_request_has_the_queries_of_django(self) -> None:
@@ -142,6 +203,11 @@ class Committed(Common, TransactionTestCase):  # type: ignore[misc]
                 transaction.on_commit(lambda: seen.extend(
                     connections[one].in_atomic_block for one in ALIASES), alias)
         self.assertEqual(seen, [False] * 4)
+
+
+guide = {"assent": assent, "Order": Entry, "TestCase": TestCase}
+exec(sample("django.publish(", "django") + sample("client().published", "django"), guide)
+OrderTests = guide["OrderTests"]
 
 
 class WithoutSafeguards(TestCase):  # type: ignore[misc]

@@ -100,6 +100,9 @@ class Scope(ABC):
     @abstractmethod
     def _detach(self, kept: bool) -> None: ...
 
+    def has_database(self, resource: str) -> bool:
+        return any(one.settings_dict.get(RESOURCE) == resource for one in self.wrappers)
+
     def has_other_connections(self) -> bool:
         """Whether the unit has used a connection that is not Django's."""
         ours = [getattr(wrapper, "membership", None) for wrapper in self.wrappers]
@@ -325,11 +328,15 @@ class TestScope(Scope):
         self._nesting = {wrapper.alias: _nesting(wrapper) for wrapper in connections.all()}
 
     def add(self, resource: str, wrapper: Any) -> None:
-        if _nesting(wrapper) > self._nesting[wrapper.alias]:
+        if self.blocks_inside(wrapper) > 0:
             self.include(wrapper)
         elif enter_atomic(self._blocks, wrapper):
             self.include(wrapper)
             self._depths[wrapper] = len(wrapper.savepoint_ids)
+
+    def blocks_inside(self, wrapper: Any) -> int:
+        """The open atomic blocks that have begun with the scope, or after it."""
+        return _nesting(wrapper) - self._nesting[wrapper.alias]
 
     def include(self, wrapper: Any) -> None:
         """By itself, for a database whose block will end before the scope, such as a view's."""

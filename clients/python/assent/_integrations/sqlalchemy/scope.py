@@ -101,6 +101,9 @@ class _Scope:
             if self.nesting.safeguards.apply(_SECOND_ENGINE):
                 raise self.nesting.refuse(f"{resource or engine.url}: {_SECOND_ENGINE}")
 
+    def has_database(self, resource: str) -> bool:
+        return resource in map(resource_of, list(self.usages))
+
     def watch(self, connection: Any, given: bool) -> Usage:
         if connection.dialect not in self.usages:
             self.usages[connection.dialect] = Usage(self.nesting, connection, given)

@@ -6,6 +6,7 @@ from typing import Any, Callable, Dict, List, NamedTuple, Optional, Tuple
 
 from ..._branch import scope
 from ..._branch.calls import Savepoints
+from ..._branch.recording import Recording, undo_since
 from ..._drivers import screening
 from ..._drivers.base import Driver, Status
 from ..._drivers.database_errors import Diagnosis, branch_failure
@@ -69,6 +70,7 @@ class Usage:
         self.last_used = next_serial()
         self.last_savepoint = ""
         self.driver: Optional[Driver] = None
+        self.recordings: List[Recording] = []  # In test mode.
         self._savepoints = Savepoints()
         self._caller: object = None  # The thread or task of `user`.
         self._in_progress = False  # PostgreSQL was in a transaction after the last statement.
@@ -105,6 +107,7 @@ class Usage:
                     self.nesting.unit.calls.note_rollback(self._savepoints.moment(name))
                 if not all(level.start_rollback(self.dialect) for level in levels):
                     return False
+                undo_since(self.recordings, self._savepoints.moment(name))
             elif self.nesting.safeguards.apply(_CONTROL):
                 raise self.nesting.refuse(_CONTROL)
         return True

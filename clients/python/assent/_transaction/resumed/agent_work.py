@@ -38,6 +38,10 @@ class ParkedAgentWork(AgentWork):
         await self._enter(resource, [statement])
         return await super().stream(resource, statement, more_results)
 
+    async def is_postgresql(self, resource: str) -> bool:
+        await self._enter(resource, ())
+        return await super().is_postgresql(resource)
+
     async def open(self, resource: str, options: SessionOptions) -> None:
         options.check()
         await self._enter(resource, (), options)
