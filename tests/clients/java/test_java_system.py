@@ -9,13 +9,14 @@ from pathlib import Path
 from typing import Dict, Optional
 
 from assent_testkit.certificates import Authority, Certificate
-from assent_testkit.cluster import shared
+from assent_testkit.cluster import Cluster, shared
 from assent_testkit.deployment import Deployment
 from assent_testkit.policies import certificate, policy, tls_options
 from assent_testkit.ports import reserve_address
 from assent_testkit.testbed import Testbed, stored_in
 from assent_testkit.timeouts import LONG_HOLDS
 from direct_tls_server import DirectTlsServer
+from java_outboxes import with_outboxes
 
 JUNIT = Path(__file__).with_name("junit")
 _RESERVED = ExitStack()
@@ -38,9 +39,13 @@ def servers() -> Dict[str, str]:
                          otlp_endpoint=f"http://{reserve_address(_RESERVED)}")
         coordinator, agent = own.coordinators[0], own.add_agent("agent", resources).address
         own.wait_for_resources(2)
-    return {"COORDINATOR": coordinator, "AGENT": agent, "POSTGRESQL_URL": shared().postgresql,
+    return variables_of(shared(), coordinator, agent)
+
+
+def variables_of(cluster: Cluster, coordinator: str, agent: str) -> Dict[str, str]:
+    return {"COORDINATOR": coordinator, "AGENT": agent, "POSTGRESQL_URL": cluster.postgresql,
             "MARIADB_URL": "{}://{user}@{host}:{port}/{database}".format(
-                os.environ.get("ASSENT_JAVA_CONNECTOR", "mariadb"), **shared().mariadb)}
+                os.environ.get("ASSENT_JAVA_CONNECTOR", "mariadb"), **cluster.mariadb)}
 
 
 def direct_tls_servers(bed: Testbed) -> Dict[str, str]:
@@ -75,7 +80,7 @@ class System(unittest.TestCase):
         self.assertEqual(ran.returncode, 0)
 
     def test_on_databases(self) -> None:
-        skipped = "Policy|Standby|VirtualThread"
+        skipped = "Policy|Publish|Standby|VirtualThread"
         if "ASSENT_TEST_MYSQL" in os.environ:  # ShortPathTest counts on MariaDB's own votes.
             skipped += "|ShortPath|Trace|Filter"
         self.junit(f"(?!{skipped}).*Test", servers())
@@ -85,6 +90,11 @@ class System(unittest.TestCase):
         if not java:
             self.skipTest("/usr/lib/jvm has no Java 21 or later")
         self.junit("VirtualThreadTest", {**servers(), "ASSENT_JAVA": str(java)})
+
+    def test_publishing(self) -> None:
+        with with_outboxes(mysql="ASSENT_TEST_MYSQL" in os.environ) as cluster:
+            self.junit("PublishTest", {"ASSENT_AGENTS": cluster.agents, **variables_of(
+                cluster, cluster.members.leader().address, cluster.agent_of["bank_pg"].address)})
 
     def test_with_a_synchronous_standby(self) -> None:
         """It runs last, because the agents need some time to notice that the standby is gone."""

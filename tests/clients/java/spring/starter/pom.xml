@@ -191,5 +191,19 @@
         </dependency>
       </dependencies>
     </profile>
+    <!-- In addition to boot-4, for amqp/ and the linters. It has both versions of Jackson. -->
+    <profile>
+      <id>amqp</id>
+      <dependencies>
+        <dependency>
+          <groupId>org.springframework.boot</groupId>
+          <artifactId>spring-boot-starter-rabbitmq</artifactId>
+        </dependency>
+        <dependency>
+          <groupId>com.fasterxml.jackson.core</groupId>
+          <artifactId>jackson-databind</artifactId>
+        </dependency>
+      </dependencies>
+    </profile>
   </profiles>
 </project>

@@ -6,7 +6,8 @@ import tempfile
 import unittest
 from pathlib import Path
 
-from assent_testkit.cluster import shared
+from assent_testkit.cluster import Cluster, shared
+from java_outboxes import with_outboxes
 from java_programs import JAVA, JAVAC, ROOT, example, imports, jdbc_urls
 
 ON_BOOT_3 = os.environ.get("ASSENT_STARTER_STACK") == "boot-3"
@@ -16,7 +17,7 @@ GUIDE = (ROOT / "docs/guides/spring.md").read_text("utf-8")
 # The libraries that the starter uses only if the application has them.
 OPTIONAL = re.compile("hibernate|jpa|-orm-|persistence-api|transaction-api|jms|web|tomcat|servlet"
                       "|health|restclient|http|spring-data|boot-data|actuator|spring-test"
-                      "|security|context-support")
+                      "|security|context-support|jackson")
 IMPORTS = imports("assent", "assent.spring", "com.zaxxer.hikari", "javax.sql", *(
     f"org.springframework.{name}" for name in """beans.factory.annotation boot boot.autoconfigure
         boot.context.properties context.annotation jdbc.core.simple jdbc.datasource orm.jpa
@@ -41,33 +42,42 @@ class Main {
 """
 
 
-def environment() -> dict[str, str]:
-    postgresql, mariadb = jdbc_urls(shared())
-    return {**os.environ, **shared().environment(), "POSTGRESQL_JDBC_URL": postgresql,
-            "MARIADB_JDBC_URL": mariadb, "LEADER": shared().members.leader().address,
+def environment(cluster: Cluster) -> dict[str, str]:
+    postgresql, mariadb = jdbc_urls(cluster)
+    return {**os.environ, **cluster.environment(), "POSTGRESQL_JDBC_URL": postgresql,
+            "MARIADB_JDBC_URL": mariadb, "LEADER": cluster.members.leader().address,
             "REPLICA_JDBC_URL": postgresql + "&ApplicationName=replica"}
 
 
 class Starter(unittest.TestCase):
-    def test_junit(self) -> None:
+    def junit(self, pattern: str, cluster: Cluster) -> None:
         classes = BUILT / "classes"
         self.assertEqual(subprocess.call(
-            [*JAVA, "-cp", f"{CLASS_PATH}:{classes}", "RunTests", classes,
-             os.environ.get("ASSENT_JAVA_CLASSES", ".*Test")], env=environment()), 0)
+            [*JAVA, "-cp", f"{CLASS_PATH}:{classes}", "RunTests", classes, pattern],
+            env=environment(cluster)), 0)
+
+    def test_junit(self) -> None:
+        self.junit(os.environ.get("ASSENT_JAVA_CLASSES", "(?!Publish).*Test"), shared())
+
+    def test_publishing(self) -> None:
+        with with_outboxes() as cluster:
+            self.junit("PublishTest", cluster)
 
     def test_calls(self) -> None:
         built = BUILT / "calls"
         class_path = (built / "class-path").read_text("utf-8").strip()
         self.assertEqual(subprocess.call(
             [*JAVA, "-cp", f"{class_path}:{built}/classes", "RunTests", built / "classes",
-             ".*Test"], env={**environment(), "ASSENT_PROPAGATE_TO": "stock, 127.0.0.1,"}), 0)
+             ".*Test"],
+            env={**environment(shared()), "ASSENT_PROPAGATE_TO": "stock, 127.0.0.1,"}), 0)
 
     def test_the_guides_program_needs_no_optional_library(self) -> None:
         directory = Path(self.enterContext(tempfile.TemporaryDirectory()))
         source = directory / "Bank.java"
         source.write_text("package bank;\n" + IMPORTS + "".join(
             example(f"class {name}", GUIDE)
-            for name in ("Bank", "Factories", "Checkout", "Replicas", "Orders", "Tenants"))
+            for name in ("Bank", "Factories", "Checkout", "Replicas", "Orders", "Tenants",
+                         "Shipments"))
             + MAIN, "utf-8")
         for name, text in (("application", "bank.pg.jdbc-url="), ("replicas", "replica.jdbc-url=")):
             (directory / f"{name}.properties").write_text(example(text, GUIDE), "utf-8")
@@ -78,5 +88,5 @@ class Starter(unittest.TestCase):
         before = shared().balances()
         subprocess.run([*JAVA, "-cp", ":".join([*jars, str(directory)]), "bank.Main",
                         "--logging.level.root=warn", "--spring.main.banner-mode=off",
-                        "--assent.promotion-timeout=60s"], env=environment(), check=True)
+                        "--assent.promotion-timeout=60s"], env=environment(shared()), check=True)
         self.assertEqual(shared().balances(), [before[0] - 50, before[1] + 50])

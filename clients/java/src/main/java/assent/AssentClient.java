@@ -6,6 +6,7 @@ import assent.internal.transaction.Cluster;
 import assent.internal.transaction.Invitation;
 import assent.internal.transaction.Joins;
 import assent.internal.transaction.Queries;
+import assent.internal.transaction.RecordedMessages;
 import assent.internal.transaction.RootUnit;
 import assent.internal.transaction.SnapshotUnit;
 import assent.internal.transaction.TestModeUnit;
@@ -162,6 +163,19 @@ public final class AssentClient implements AutoCloseable {
   /** The calling thread's transaction, whether JTA, {@link #run} or {@link #join} began it. */
   public Optional<Transaction> current() {
     return Optional.ofNullable(Unit.current()).map(Unit::transaction);
+  }
+
+  /**
+   * In test mode, the messages of committed transactions, oldest first. If a framework has wrapped
+   * the test in a transaction, its messages follow, except those that a rollback has undone.
+   */
+  public List<PublishedMessage> publishedMessages() {
+    return RecordedMessages.list(cluster);
+  }
+
+  /** In test mode, forgets the {@link #publishedMessages}. */
+  public void clearPublishedMessages() {
+    RecordedMessages.clear(cluster);
   }
 
   /** Waits for the outcome of any transaction. It is UNKNOWN if none arrives within the timeout. */

@@ -1,14 +1,17 @@
 package assent;
 
 import assent.internal.api.ConnectionHandle;
+import assent.internal.api.JdbcPublisher;
 import assent.internal.branch.ConnectionSource;
 import assent.internal.drivers.Pools;
 import assent.internal.transaction.Cluster;
+import assent.internal.transaction.Unit;
 import assent.internal.values.Checks;
 import java.io.PrintWriter;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.SQLFeatureNotSupportedException;
+import java.util.UUID;
 import java.util.regex.Pattern;
 import javax.sql.DataSource;
 
@@ -56,6 +59,23 @@ public final class AssentDataSource implements DataSource {
   @Override
   public Connection getConnection(String user, String password) throws SQLException {
     return open(new ConnectionSource.Login(user, password));
+  }
+
+  /**
+   * Stores a message in this database's outbox, on the connection of the thread's transaction. It
+   * is delivered if and only if that transaction commits.
+   *
+   * @return the id that consumers receive
+   */
+  public UUID publish(OutboxMessage message) throws SQLException {
+    Unit unit = Unit.current();
+    if (unit == null) {
+      throw new InvalidRequestException(source.resource() + ": this thread has no transaction: "
+          + "publish inside AssentClient.run, a join or a JTA transaction");
+    }
+    try (Connection connection = ConnectionHandle.open(cluster, source, null)) {
+      return JdbcPublisher.publish(cluster, unit, connection, message);
+    }
   }
 
   private Connection open(ConnectionSource.Login login) throws SQLException {

@@ -16,6 +16,7 @@ public final class ClientOptions {
   private boolean hasAgentTls;
   private Timeouts timeouts = Timeouts.DEFAULT;
   private Supplier<String> traceContext = () -> "";
+  private OutboxMessage.JsonEncoder json;
   private boolean localFirst;
   private boolean safeguards;
   private boolean testMode;
@@ -101,6 +102,16 @@ public final class ClientOptions {
 
   public Supplier<String> traceContext() {
     return traceContext;
+  }
+
+  /** Encodes the payloads of messages that are neither bytes nor text. Default: none. */
+  public ClientOptions json(OutboxMessage.JsonEncoder value) {
+    json = Checks.present("json", value);
+    return this;
+  }
+
+  public OutboxMessage.JsonEncoder json() {
+    return json;
   }
 
   /**

@@ -1,6 +1,7 @@
 package assent;
 
 import java.util.List;
+import java.util.UUID;
 import java.util.function.Consumer;
 
 /**
@@ -59,6 +60,16 @@ public interface Transaction {
 
   /** Passes a result of any size to the consumer. The returned value has all but those rows. */
   Rows stream(String resource, Sql statement, Consumer<Row> consumer);
+
+  /**
+   * Stores a message in the resource's outbox, through its agent. With JDBC, use {@code
+   * AssentDataSource.publish} or the starter's {@code AssentOutbox} instead.
+   *
+   * @return the id that consumers receive
+   */
+  default UUID publish(String resource, OutboxMessage message) {
+    throw new UnsupportedOperationException(getClass().getName() + " does not publish messages");
+  }
 
   /** Opens an agent's branch with options. Call it before the first statement on the resource. */
   void open(String resource, BranchOptions options);

@@ -21,7 +21,9 @@ import org.springframework.boot.transaction.autoconfigure.TransactionManagerCust
 import org.springframework.boot.web.servlet.FilterRegistrationBean;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.DependsOn;
 import org.springframework.context.annotation.Import;
+import org.springframework.context.annotation.Lazy;
 import org.springframework.context.annotation.Primary;
 import org.springframework.core.env.ConfigurableEnvironment;
 import org.springframework.core.task.TaskDecorator;
@@ -61,6 +63,14 @@ public final class AssentAutoConfiguration {
             .toList(),
         properties.promotionTimeout() != null ? properties.promotionTimeout()
             : new ClientOptions().promotionTimeout());
+  }
+
+  @Bean
+  @Lazy(false)
+  JacksonEncoder assentJacksonEncoder(AssentClient client, ListableBeanFactory beans) {
+    JacksonEncoder encoder = new JacksonEncoder(beans);
+    client.cluster().messageEncoder().setDefaultJson(encoder);
+    return encoder;
   }
 
   @Bean
@@ -118,6 +128,13 @@ public final class AssentAutoConfiguration {
       Databases databases = new Databases(client, properties, beans, guards::hasGuarded);
       guards.guard().activate(client.cluster(), databases);
       return databases;
+    }
+
+    @Bean
+    @DependsOn("assentJacksonEncoder")
+    AssentOutbox assentOutbox(AssentClient client, Databases databases,
+        ObjectProvider<DataSource> sources) {
+      return new AssentOutbox(client.cluster(), databases, databases.main(sources.getIfUnique()));
     }
 
     @Bean

@@ -335,7 +335,10 @@ public final class AssentPlatformTransactionManager extends AbstractPlatformTran
 
   @Override
   protected void doSetRollbackOnly(DefaultTransactionStatus status) {
-    of(status).transaction.setRollbackOnly();
+    TransactionObject target = of(status);
+    target.transaction.setRollbackOnly();
+    // In a test's own transaction, this method stands for one that has rolled back.
+    target.transaction.unit().state().messages().undoSince(target.messagesMark);
   }
 
   @Override
@@ -359,12 +362,14 @@ public final class AssentPlatformTransactionManager extends AbstractPlatformTran
   /** What Spring keeps for each transactional method, including those that only participate. */
   private final class TransactionObject implements SmartTransactionObject, SavepointManager {
     private final boolean insideAnother; // A transaction of another manager.
+    private final long messagesMark;
     private SpringTransaction transaction;
     private Unit outer;
     private DeferredHooks.Hooks hooks; // Only in a join.
 
     TransactionObject(SpringTransaction transaction) {
       this.transaction = transaction;
+      messagesMark = transaction == null ? 0 : transaction.unit().state().messages().mark();
       // Spring clears these before doBegin.
       insideAnother = transaction == null
           && TransactionSynchronizationManager.isActualTransactionActive()

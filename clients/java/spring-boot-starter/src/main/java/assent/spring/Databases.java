@@ -122,6 +122,11 @@ final class Databases {
     return all;
   }
 
+  /** That of the primary bean, which may be null, or else the only one. Otherwise null. */
+  Database main(DataSource primary) {
+    return find(primary).orElse(all.size() == 1 ? all.get(0) : null);
+  }
+
   /** Null if the bean has no resource. */
   Database ofBean(String name) {
     return byBean.get(name);

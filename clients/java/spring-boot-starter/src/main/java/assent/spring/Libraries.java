@@ -14,6 +14,8 @@ final class Libraries {
       isPresent("org.springframework.cloud.client.loadbalancer.LoadBalanced");
   static final boolean HAS_CACHE_DECORATORS =
       isPresent("org.springframework.cache.transaction.TransactionAwareCacheDecorator");
+  static final boolean HAS_JACKSON_2 = isPresent("com.fasterxml.jackson.databind.ObjectMapper");
+  static final boolean HAS_JACKSON_3 = isPresent("tools.jackson.databind.json.JsonMapper");
   static final boolean HAS_TEST =
       isPresent("org.springframework.test.context.transaction.TestTransaction");
 

@@ -226,6 +226,16 @@ final class MemberConnection implements InvocationHandler {
     return handle.connection();
   }
 
+  /** The {@link #target}, for a statement that does not pass this proxy. */
+  Connection forStatement() throws SQLException {
+    beforeStatement();
+    return target();
+  }
+
+  boolean hasStatements() {
+    return hasStatements;
+  }
+
   private void applyModes() throws SQLException {
     Connection connection = handle.connection();
     if (readOnly != null && readOnly != connection.isReadOnly()) {

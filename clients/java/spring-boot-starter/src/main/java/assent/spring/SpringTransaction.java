@@ -11,6 +11,7 @@ import assent.internal.values.Safeguards;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -67,9 +68,26 @@ final class SpringTransaction {
 
   /** The work of the thread's transactional method in this unit. Null if there is none. */
   static Demarcated runningIn(Unit unit) {
+    SpringTransaction transaction = openIn(unit);
+    return transaction == null ? null : transaction.work;
+  }
+
+  /**
+   * That method's connection to the database, or null. A resource may have several pools, of which
+   * a transaction uses one.
+   */
+  static MemberConnection connectionIn(Unit unit, Database database) {
+    SpringTransaction transaction = openIn(unit);
+    return transaction == null ? null : transaction.connections.stream()
+        .filter(one -> one.database().resource().equals(database.resource()))
+        .max(Comparator.comparing(MemberConnection::hasStatements)
+            .thenComparing(one -> one.database() == database)).orElse(null);
+  }
+
+  private static SpringTransaction openIn(Unit unit) {
     for (Object bound : TransactionSynchronizationManager.getResourceMap().values()) {
       if (bound instanceof SpringTransaction one && one.unit == unit && !one.hasEnded()) {
-        return one.work;
+        return one;
       }
     }
     return null;

@@ -185,7 +185,7 @@ public final class ConnectionHandle extends Handle<Connection> {
   }
 
   /** The branch of this call, which may not have begun; null outside a transaction. */
-  private OwnBranch branch() throws SQLException {
+  OwnBranch branch() throws SQLException {
     Unit owner = unitOfCall();
     try {
       return owner == null ? null : owner.connections().branchOn(lease);

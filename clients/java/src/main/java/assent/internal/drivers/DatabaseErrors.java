@@ -35,7 +35,7 @@ public final class DatabaseErrors {
   }
 
   /** In the format of Abort.databaseCode. */
-  private static String code(SQLException error) {
+  public static String code(SQLException error) {
     String state = Objects.toString(error.getSQLState(), "");
     return error.getErrorCode() <= 0 ? state
         : error.getErrorCode() + (state.isEmpty() ? "" : "/" + state);

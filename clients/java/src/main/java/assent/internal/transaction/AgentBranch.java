@@ -6,6 +6,7 @@ import assent.AbortedException;
 import assent.AssentException;
 import assent.BranchCause;
 import assent.InvalidRequestException;
+import assent.PublishedMessage;
 import assent.Row;
 import assent.Rows;
 import assent.Sql;
@@ -16,6 +17,7 @@ import assent.internal.transport.Deadlines;
 import assent.internal.transport.Server;
 import assent.internal.transport.Verb;
 import assent.internal.values.Parameters;
+import assent.internal.values.PublishCall;
 import assent.internal.values.RowReader;
 import assent.v1.BranchServiceOuterClass;
 import assent.v1.BranchServiceOuterClass.BranchRefusal;
@@ -77,6 +79,17 @@ final class AgentBranch {
     });
   }
 
+  void publish(PublishedMessage message) {
+    Sql call = PublishCall.of(message, exclusively(this::isPostgresql));
+    try {
+      run(List.of(call), false, false);
+    } catch (AbortedException e) {
+      String remedy = PublishCall.remedy(resource, e.abort().databaseCode());
+      throw remedy.isEmpty() ? e
+          : new AbortedException(e.getMessage() + remedy, e.gtrid(), e.abort(), e.retryable(), e);
+    }
+  }
+
   /** A stream is never retried. */
   Rows stream(Sql statement, Consumer<Row> consumer) {
     return exclusively(() -> {
@@ -117,15 +130,20 @@ final class AgentBranch {
 
   private List<BranchServiceOuterClass.Statement> encode(List<Sql> statements, boolean keepOnError)
       throws CallFailure {
-    if (shared.kinds.known(resource) == null
-        && statements.stream().anyMatch(statement -> !statement.parameters().isEmpty())) {
+    boolean postgresql =
+        statements.stream().anyMatch(one -> !one.parameters().isEmpty()) && isPostgresql();
+    return statements.stream().map(one -> Parameters.encode(one, postgresql, keepOnError)).toList();
+  }
+
+  /** It may have to open the branch. */
+  private boolean isPostgresql() throws CallFailure {
+    if (shared.kinds.known(resource) == null) {
       if (agent == null) {
         send(List.of(), false);
       }
       shared.kinds.learn(state.gtrid, resource);
     }
-    boolean postgresql = "postgresql".equals(shared.kinds.known(resource));
-    return statements.stream().map(one -> Parameters.encode(one, postgresql, keepOnError)).toList();
+    return "postgresql".equals(shared.kinds.known(resource));
   }
 
   private static int endOfCall(List<BranchServiceOuterClass.Statement> statements, int from) {

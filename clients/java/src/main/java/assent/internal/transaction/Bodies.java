@@ -80,11 +80,12 @@ public final class Bodies {
     if (outer instanceof TestModeUnit test) {
       test.standInForAnother();
     }
+    long messagesMark = outer.state.messages().mark();
     try {
       return new Done<>(work.call(outer.transaction()), new Result(outer.state.gtrid,
           Outcome.COMMITTED, true, List.of(), Replies.NO_ABORT, false));
     } catch (Throwable error) {
-      outer.state.setRollbackOnly();
+      outer.state.setRollbackOnly(messagesMark);
       throw error;
     }
   }

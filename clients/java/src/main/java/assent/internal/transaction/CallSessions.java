@@ -169,7 +169,10 @@ final class CallSessions implements Connections {
       OwnBranch.Call<T> call) throws SQLException {
     ParkedSession session = parking.sessionOf(branch);
     OwnBranch.Call<T> work = unused -> branch.run(statement, texts, rewritable, call,
-        command -> outgoing.noteCommand(branch.resource(), command));
+        command -> {
+          outgoing.noteCommand(branch.resource(), command);
+          state.messages().noteCommand(branch.resource(), command);
+        });
     lock.lock();
     try {
       if (ended) {

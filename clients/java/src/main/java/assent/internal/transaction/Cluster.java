@@ -5,6 +5,7 @@ import assent.LockRequest;
 import assent.NamedLock;
 import assent.internal.transport.Background;
 import assent.internal.transport.Reports;
+import assent.internal.values.MessageEncoder;
 import assent.internal.values.Safeguards;
 import java.time.Duration;
 import java.util.List;
@@ -54,6 +55,10 @@ public final class Cluster implements AutoCloseable {
 
   public Safeguards safeguards() {
     return shared.safeguards;
+  }
+
+  public MessageEncoder messageEncoder() {
+    return shared.messageEncoder;
   }
 
   public void setBoundary(Boundary value) {

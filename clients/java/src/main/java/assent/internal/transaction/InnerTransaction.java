@@ -11,6 +11,7 @@ final class InnerTransaction implements Demarcated {
   private final UnitState call;
   private final OutgoingCalls outgoing;
   private final OutgoingCalls.Mark mark;
+  private final long messagesMark;
   private volatile UnitState.Phase phase = UnitState.Phase.ACTIVE;
 
   InnerTransaction(CallSessions sessions, UnitState call, OutgoingCalls outgoing, Modes modes) {
@@ -18,6 +19,7 @@ final class InnerTransaction implements Demarcated {
     this.call = call;
     this.outgoing = outgoing;
     mark = outgoing.mark();
+    messagesMark = call.messages().mark();
     sessions.beginInner(modes);
   }
 
@@ -36,6 +38,7 @@ final class InnerTransaction implements Demarcated {
   @Override
   public void rollBack(Throwable error) {
     phase = UnitState.Phase.ABORTED;
+    call.messages().undoSince(messagesMark);
     try {
       sessions.endInner(false);
       outgoing.noteRollback(mark);

@@ -11,9 +11,9 @@ import java.util.List;
 import java.util.function.BiConsumer;
 
 /** The connections of a unit that has its sessions to itself. */
-record OwnConnections(Enlistments own, OutgoingCalls calls, Safeguards safeguards,
-    BiConsumer<OwnBranch, String> begin, BiConsumer<OwnBranch, List<String>> observer)
-    implements Connections {
+record OwnConnections(Enlistments own, OutgoingCalls calls, PendingMessages messages,
+    Safeguards safeguards, BiConsumer<OwnBranch, String> begin,
+    BiConsumer<OwnBranch, List<String>> observer) implements Connections {
   @Override
   public OwnBranch borrow(ConnectionSource source, ConnectionSource.Login login) {
     return own.connection(source, login);
@@ -41,7 +41,9 @@ record OwnConnections(Enlistments own, OutgoingCalls calls, Safeguards safeguard
   public <T> T run(OwnBranch branch, Statement statement, List<String> texts, boolean rewritable,
       OwnBranch.Call<T> call) throws SQLException {
     observer.accept(branch, texts);
-    return branch.run(statement, texts, rewritable, call,
-        command -> calls.noteCommand(branch.resource(), command));
+    return branch.run(statement, texts, rewritable, call, command -> {
+      calls.noteCommand(branch.resource(), command);
+      messages.noteCommand(branch.resource(), command);
+    });
   }
 }

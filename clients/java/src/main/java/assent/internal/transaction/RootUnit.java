@@ -47,6 +47,7 @@ public class RootUnit extends Unit {
     super(cluster.shared, cluster.openUnits, cluster.scopeListeners);
     this.options = options;
     this.sources = sources;
+    state.givenTrace = options.traceparent();
     if (!options.timeout().isZero()) {
       state.deadline = Deadlines.after(options.timeout());
     }

@@ -1,14 +1,17 @@
 package assent.internal.transaction;
 
 import assent.ClientOptions;
+import assent.PublishedMessage;
 import assent.Timeouts;
 import assent.internal.transport.Agents;
 import assent.internal.transport.Background;
 import assent.internal.transport.Coordinators;
 import assent.internal.transport.Liveness;
 import assent.internal.transport.Reports;
+import assent.internal.values.MessageEncoder;
 import assent.internal.values.Safeguards;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Set;
@@ -35,6 +38,9 @@ final class Shared {
   volatile Supplier<String> tenant;
   /** The resources of the client's data sources. */
   final Set<String> resources = ConcurrentHashMap.newKeySet();
+  final MessageEncoder messageEncoder;
+  /** Only the test mode records them. */
+  final List<PublishedMessage> committedMessages = Collections.synchronizedList(new ArrayList<>());
   final PromotionGate promotions;
   final Coordinators coordinators;
   final Agents agents;
@@ -58,6 +64,7 @@ final class Shared {
     joinLockTimeout = options.joinLockTimeout();
     tenantSettings = options.tenantSettings();
     tenant = options.tenant();
+    messageEncoder = new MessageEncoder(options.json(), options.traceContext());
     promotions = new PromotionGate(options.promotionTimeout());
     coordinators = new Coordinators(options.coordinators(), options.tls(), timeouts.attempt());
     try {

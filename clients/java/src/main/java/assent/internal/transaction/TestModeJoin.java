@@ -51,6 +51,7 @@ final class TestModeJoin extends ResumedJoin {
         throw failure;
       }
     }
+    shared.committedMessages.addAll(state.messages().list());
     outcome = new Result(state.gtrid, Outcome.COMMITTED, true, List.of(), Replies.NO_ABORT, false);
     super.complete();
   }

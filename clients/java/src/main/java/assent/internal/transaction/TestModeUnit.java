@@ -56,5 +56,6 @@ public final class TestModeUnit extends RootUnit {
             + " has committed, and then " + failure.getMessage(), state.gtrid, false, failure);
       }
     }
+    shared.committedMessages.addAll(state.messages().list());
   }
 }

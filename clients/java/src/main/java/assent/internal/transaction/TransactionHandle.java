@@ -1,14 +1,19 @@
 package assent.internal.transaction;
 
 import assent.BranchOptions;
+import assent.InvalidRequestException;
 import assent.LockRequest;
+import assent.OutboxMessage;
+import assent.PublishedMessage;
 import assent.Row;
 import assent.Rows;
 import assent.ServiceCall;
 import assent.Sql;
 import assent.Transaction;
+import assent.internal.values.Checks;
 import assent.v1.Common.LockOwner;
 import java.util.List;
+import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
@@ -64,6 +69,27 @@ record TransactionHandle(Shared shared, UnitState state, Supplier<AgentWork> age
   @Override
   public Rows stream(String resource, Sql statement, Consumer<Row> consumer) {
     return begun(() -> branch(resource).stream(statement, consumer));
+  }
+
+  @Override
+  public UUID publish(String resource, OutboxMessage message) {
+    return state.work(() -> {
+      if (shared.resources.contains(Checks.present("resource", resource))
+          && !agentWork.get().uses(resource)) {
+        throw new InvalidRequestException(resource + " has a DataSource, whose connection is not "
+            + "in the agent's branch: publish with AssentDataSource or the starter's AssentOutbox, "
+            + "or select the agent first, with Transaction.open");
+      }
+      PublishedMessage encoded = shared.messageEncoder.encode(resource, message, state.givenTrace);
+      ensureBegun.run();
+      if (shared.testMode) {
+        state.remoteWork.incrementAndGet();
+        state.messages().add(encoded);
+      } else {
+        branch(resource).publish(encoded);
+      }
+      return encoded.id();
+    });
   }
 
   @Override

@@ -74,8 +74,8 @@ public abstract class Unit implements Admission.Activity, Demarcated {
     outgoingCalls = new OutgoingCalls(shared, state, this::ensureBegun);
     transaction =
         new TransactionHandle(shared, state, this::agentBranches, outgoingCalls, this::ensureBegun);
-    connections = new OwnConnections(own, outgoingCalls, shared.safeguards, this::beginAtFirstUse,
-        this::observe);
+    connections = new OwnConnections(own, outgoingCalls, state.messages(), shared.safeguards,
+        this::beginAtFirstUse, this::observe);
   }
 
   /** The calling thread's unit, or null. */

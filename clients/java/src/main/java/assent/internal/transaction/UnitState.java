@@ -21,6 +21,8 @@ public final class UnitState {
   volatile String gtrid = "";
   volatile String token = "";
   volatile String traceparent = "";
+  /** The traceparent of its options. Empty in a join. */
+  volatile String givenTrace = "";
   volatile Deadline deadline = Deadlines.after(Duration.ofDays(1));
   /** Its context may have reached another service. */
   volatile boolean exported;
@@ -34,6 +36,7 @@ public final class UnitState {
   volatile boolean locking;
 
   private final Supplier<AssentException> doomed;
+  private final PendingMessages messages = new PendingMessages();
   private final AtomicInteger operations = new AtomicInteger();
   private final AtomicReference<Throwable> doom = new AtomicReference<>();
   private volatile Phase phase = Phase.ACTIVE;
@@ -43,6 +46,14 @@ public final class UnitState {
   /** {@code doomed} supplies the error for work that follows a failure. */
   UnitState(Supplier<AssentException> doomed) {
     this.doomed = doomed;
+  }
+
+  public String givenTrace() {
+    return givenTrace;
+  }
+
+  public PendingMessages messages() {
+    return messages;
   }
 
   public boolean hasEnded() {
@@ -72,10 +83,16 @@ public final class UnitState {
   }
 
   public void setRollbackOnly() {
+    setRollbackOnly(0);
+  }
+
+  /** A test's own transaction keeps the messages before the mark of {@link PendingMessages}. */
+  void setRollbackOnly(long messagesMark) {
     rollbackOnly = true;
     if (phase != Phase.ACTIVE && phase != Phase.ROLLING_BACK && phase != Phase.ABORTED) {
       throw new IllegalStateException(this + " can't be marked for rollback: it is " + phase);
     }
+    messages.undoSince(messagesMark);
   }
 
   /** Prevents the commit, and further work. */

@@ -49,7 +49,12 @@ public final class Screening {
   public enum Kind { OTHER, BEGIN, COMMIT, ROLLBACK, SAVEPOINT, ROLLBACK_TO, FORBIDDEN }
 
   /** The argument is a savepoint's name, the modes of BEGIN, or a forbidden statement's start. */
-  public record Command(Kind kind, String argument) {}
+  public record Command(Kind kind, String argument) {
+    /** RELEASE is the only statement of the kind OTHER that has an argument. */
+    public boolean releasesSavepoint() {
+      return kind == Kind.OTHER && !argument.isEmpty();
+    }
+  }
 
   private Screening() {}
 
@@ -149,7 +154,7 @@ public final class Screening {
         .collect(Collectors.joining(" "));
     if (first.equals("SAVEPOINT") || first.equals("ROLLBACK") && rest.startsWith("TO ")) {
       return new Command(first.equals("SAVEPOINT") ? Kind.SAVEPOINT : Kind.ROLLBACK_TO,
-          words.get(words.size() - 1).replaceAll("^[\"`]|[\"`]$", ""));
+          savepointOf(words));
     }
     // In MariaDB, END and a BEGIN with more words belong to compound statements.
     if (first.equals("BEGIN") && (!mysql || rest.isEmpty())
@@ -165,7 +170,11 @@ public final class Screening {
         || first.equals("XA") && !rest.startsWith("RECOVER")) {
       return new Command(Kind.FORBIDDEN, firstTwo);
     }
-    return new Command(Kind.OTHER, "");
+    return new Command(Kind.OTHER, first.equals("RELEASE") ? savepointOf(words) : "");
+  }
+
+  private static String savepointOf(List<String> words) {
+    return words.get(words.size() - 1).replaceAll("^[\"`]|[\"`]$", "");
   }
 
   /** Finds the reads that the database's SERIALIZABLE does not track, as the agents do. */
