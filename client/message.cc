@@ -70,7 +70,8 @@ Publication::Publication(const Message& message, Dialect dialect)
 
 std::string Publication::Call(const std::vector<std::string>& arguments) const {
   const bool postgres = dialect_ == Dialect::kPostgres;
-  std::string sql = postgres ? "SELECT assent_publish_message(" : "CALL assent_publish_message(";
+  std::string sql =
+      postgres ? "SELECT public.assent_publish_message(" : "CALL assent_publish_message(";
   for (size_t i = 0; i < arguments.size(); ++i)
     sql += arguments[i] + (postgres && i == kPayloadArgument ? "::bytea, " : ", ");
   return sql + (tombstone_ ? "TRUE)" : "FALSE)");

@@ -41,6 +41,7 @@ struct Message {
   bool tombstone = false;
   std::string sealed_by{};  // The gtrid of a transaction that may be unfinished elsewhere.
   int failures = 0;         // Its failed attempts.
+  int faults = 0;           // Those of them that were not an outage's.
 
   // Messages of one lane are delivered in order. One without a key has a lane of its own.
   const std::string& lane() const { return key ? *key : row.id; }
@@ -59,6 +60,7 @@ struct Block {
   RowId row;
   std::string lane;
   int failures = 0;
+  int faults = 0;
   Milliseconds pause{0};
   std::string reason{};
   std::string response{};  // As in Receipt.
@@ -75,15 +77,16 @@ struct Settlement {
 
 struct ReadRequest {
   size_t rows_max = 0;
-  size_t due_lanes_max = 0;         // Of the lanes whose block has expired.
+  size_t due_lanes_max = 0;         // Of the lanes that are due for a retry.
   std::vector<std::string> busy{};  // These lanes are left out.
+  bool newest = false;  // A full page also gets the first row of the lane with the newest row.
 };
 
 // The rows of each lane are its first undelivered ones, in order.
 struct Page {
   std::vector<Message> rows{};
   bool more = false;         // Its lanes, or others, may have further rows.
-  bool more_parked = false;  // It ended at due_lanes_max, with lanes that have not failed.
+  bool more_parked = false;  // Further parked lanes may be deliverable.
   bool has_blocks = false;   // The destination has some.
   Duration scan{};           // The time that the search among the unparked rows took.
 };

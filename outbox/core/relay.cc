@@ -58,6 +58,7 @@ Relay::Work Relay::Next(MonotonicTime now) {
     const bool newest = !retried_last_ && BreakerOf(attempt).open();
     work.send.push_back(lanes_.Start(attempt, newest, now));
     BreakerOf(attempt).Started(now, backoff_);
+    if (newest) has_newest_ = false;
   }
   if (ExchangeTime() <= now) work.exchange = BeginExchange(now);
   work.wake_at = std::min({StartTime(Attempt::kFirst), StartTime(Attempt::kRetry), ExchangeTime(),
@@ -81,7 +82,13 @@ MonotonicTime Relay::ReadTime() const {
   const bool starved = lanes_.ready(Attempt::kFirst) == 0;
   const bool continues = progressed_ && (more_ ? lanes_.mostly_done() : lanes_.empty());
   if (continues || (starved && woken_)) return paused_until_;
-  return starved ? std::max(poll_at_, paused_until_) : kNever;
+  const MonotonicTime probe_at = NeedsNewest() && !has_newest_ ? newest_at_ : kNever;
+  return std::max(std::min(starved ? poll_at_ : kNever, probe_at), paused_until_);
+}
+
+// Whole pages of bad messages look like an outage, until a probe comes from beyond them.
+bool Relay::NeedsNewest() const {
+  return more_ && breakers_[static_cast<size_t>(Attempt::kFirst)].open();
 }
 
 MonotonicTime Relay::ExchangeTime() const {
@@ -97,6 +104,8 @@ Exchange Relay::BeginExchange(MonotonicTime now) {
   const size_t waiting = std::min(lanes_.ready(Attempt::kRetry), kDueLanesMax - kDueLanesMin);
   ReadRequest& read = exchange_->read.emplace(
       ReadRequest{.rows_max = settings_.page_rows, .due_lanes_max = kDueLanesMax - waiting});
+  read.newest = NeedsNewest() && now >= newest_at_;
+  read_at_ = now;
   for (const Message* head : lanes_.Heads()) read.busy.push_back(head->lane());
   return *exchange_;
 }
@@ -105,6 +114,8 @@ bool Relay::OnExchanged(std::optional<Page> page, MonotonicTime now) {
   const Exchange exchange = std::exchange(exchange_, std::nullopt).value();
   database_failures_ = 0;
   if (!page) return false;
+  has_newest_ = exchange.read->newest;
+  if (has_newest_) newest_at_ = now + 4 * (now - read_at_);  // It may scan the whole backlog.
   const bool large = 2 * page->rows.size() >= settings_.page_rows;
   if (page->scan > (large ? kSlowLargeScan : kSlowScan)) SetAsideLanes(exchange.read->busy);
   if (page->rows.empty() && !page->has_blocks && lanes_.empty() && unsettled_.empty())
@@ -132,7 +143,6 @@ void Relay::SetAsideLanes(const std::vector<std::string>& names) {
   }
 }
 
-// A seal is no attempt, so it counts as one failure at most.
 void Relay::BlockHeldLanes(const std::vector<Message>& heads, MonotonicTime now) {
   std::map<std::string, MonotonicTime> held;
   for (const Message& head : heads) {
@@ -142,12 +152,13 @@ void Relay::BlockHeldLanes(const std::vector<Message>& heads, MonotonicTime now)
       held.emplace(head.row.id, since);
       continue;
     }
-    const Duration pause = head.failures == 0 ? kFirstLanePause : kLongestLocalPause;
+    const int failures = std::min(head.failures, INT32_MAX - 1) + 1;
     unsettled_.blocks.push_back(
         {.row = head.row,
          .lane = head.lane(),
-         .failures = std::max(head.failures, 1),
-         .pause = ToMilliseconds(backoff_.Pause(1, pause, pause)),
+         .failures = failures,
+         .faults = head.faults,
+         .pause = ToMilliseconds(backoff_.Pause(failures, kFirstLanePause, kLongestLocalPause)),
          .reason = "transaction " + head.sealed_by + " has not committed in every database"});
   }
   held_since_ = std::move(held);
@@ -197,14 +208,16 @@ void Relay::Fail(const Message& message, const Receipt& receipt, MonotonicTime n
   const int failures = std::min(message.failures, INT32_MAX - 1) + 1;
   const Duration pause = backoff_.Pause(failures, kFirstLanePause, kLongestLanePause);
   const bool own_fault = rejected || (!throttled && delivered_at_ > lanes_.StartOf(message));
+  const int faults = message.faults + (own_fault && message.faults < INT32_MAX ? 1 : 0);
   const bool dead =
       own_fault && settings_.attempts_max > 0 &&
-      (receipt.permanent || failures >= settings_.attempts_max) &&
+      (receipt.permanent || faults >= settings_.attempts_max) &&
       (message.operation == Operation::kMessage || MutantOn(Mutant::kRelayGivesUpOnCancel));
   (dead ? unsettled_.dead : unsettled_.blocks)
       .push_back({.row = message.row,
                   .lane = message.lane(),
                   .failures = failures,
+                  .faults = faults,
                   .pause = ToMilliseconds(std::max(pause, requested)),
                   .reason = receipt.detail,
                   .response = receipt.response});

@@ -30,7 +30,7 @@ class Relay {
     Duration poll = Milliseconds(50);
     size_t page_rows = 500;
     size_t in_flight_max = 16;
-    int attempts_max = 0;  // Then a message becomes a dead letter. 0: never.
+    int attempts_max = 0;  // The faults that make a message a dead letter. 0: none.
     uint64_t seed = 0;     // Of the jitter.
   };
   struct Work {
@@ -65,6 +65,7 @@ class Relay {
   // When such an attempt can start; never, if it needs a message or a free connection.
   MonotonicTime StartTime(Attempt attempt);
   MonotonicTime ReadTime() const;
+  bool NeedsNewest() const;
   MonotonicTime ExchangeTime() const;
   Exchange BeginExchange(MonotonicTime now);
   void Fail(const Message& message, const Receipt& receipt, MonotonicTime now);
@@ -86,7 +87,10 @@ class Relay {
   Settlement unsettled_;
   std::optional<Exchange> exchange_;  // In progress.
   MonotonicTime settle_at_{};
+  MonotonicTime read_at_{};
   MonotonicTime poll_at_{};
+  MonotonicTime newest_at_{};    // The earliest time to read the newest lane again.
+  bool has_newest_ = false;      // No probe has followed that read.
   MonotonicTime database_at_{};  // After a failure.
   int database_failures_ = 0;
   bool woken_ = false;

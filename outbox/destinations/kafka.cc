@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <map>
 #include <utility>
 
 #include "base/inbox.h"
@@ -35,12 +36,13 @@ class Kafka final : public Destination {
   void Start(const Message& message) override {
     Status status = CheckBrokerHeaders(message);
     if (status.ok()) status = CheckFields(message, settings_);
-    if (status.ok()) return started_.push_back(&message);
+    if (status.ok()) return TopicOf(message).started.push_back(&message);
     outcomes_.push_back({&message, {Receipt::Kind::kRejected, status.message()}});
   }
 
   std::vector<Outcome> Wait(MonotonicTime until) override {
-    ProduceNext();
+    for (auto& [name, topic] : topics_) ProduceNext(topic);
+    std::erase_if(topics_, [](const auto& one) { return one.second.idle(); });
     // An overdue report causes no event.
     const MonotonicTime soon = std::chrono::steady_clock::now() + Milliseconds(100);
     if (outcomes_.empty()) signal_.WaitUntil(std::min(until, soon));
@@ -59,22 +61,37 @@ class Kafka final : public Destination {
  private:
   using Group = std::vector<const Message*>;
 
-  // Refused records are bisected, while no other is in flight, so that only one that fails alone is
-  // rejected.
-  void ProduceNext() {
-    const bool idle = !producer_ || producer_->idle();
-    if (suspects_.empty() && halves_.empty()) return Produce(std::exchange(started_, {}), idle);
-    if (!idle) return;
-    const auto middle = suspects_.begin() + std::ssize(suspects_) / 2;
-    for (Group half : {Group(middle, suspects_.end()), Group(suspects_.begin(), middle)}) {
-      if (!half.empty()) halves_.push_back(std::move(half));
-    }
-    suspects_.clear();
-    Produce(halves_.back(), idle);
-    halves_.pop_back();
+  // Refused records are bisected, while their topic has no other in flight, so that only one that
+  // fails alone is rejected.
+  struct Topic {
+    Group started;  // The producer lacks them.
+    Group suspects;
+    std::vector<Group> halves;  // Of earlier suspects; the next one is last.
+    size_t in_flight = 0;
+    bool alone = false;  // The record in flight has had no neighbor.
+
+    bool bisects() const { return !suspects.empty() || !halves.empty(); }
+    bool idle() const { return in_flight == 0 && started.empty() && !bisects(); }
+  };
+
+  Topic& TopicOf(const Message& message) {
+    return topics_[message.route.value_or(settings_.topic)];
   }
 
-  void Produce(const Group& messages, bool idle) {
+  void ProduceNext(Topic& topic) {
+    if (!topic.bisects()) return Produce(topic, std::exchange(topic.started, {}));
+    if (topic.in_flight > 0) return;
+    Group& suspects = topic.suspects;
+    const auto middle = suspects.begin() + std::ssize(suspects) / 2;
+    for (Group half : {Group(middle, suspects.end()), Group(suspects.begin(), middle)}) {
+      if (!half.empty()) topic.halves.push_back(std::move(half));
+    }
+    suspects.clear();
+    Produce(topic, topic.halves.back());
+    topic.halves.pop_back();
+  }
+
+  void Produce(Topic& topic, const Group& messages) {
     if (messages.empty()) return;
     if (!producer_) {
       auto created = KafkaProducer::Create(settings_, log_, [this] { Wake(); });
@@ -85,16 +102,19 @@ class Kafka final : public Destination {
       }
       producer_ = *std::move(created);
     }
-    alone_ = idle && messages.size() == 1;
+    topic.in_flight += messages.size();
+    topic.alone = topic.in_flight == 1;
     for (const Message* message : messages) producer_->Produce(*message);
   }
 
   void Take(const KafkaProducer::Report& report) {
     const auto& [message, error] = report;
+    Topic& topic = TopicOf(*message);
+    --topic.in_flight;
     if (error == RD_KAFKA_RESP_ERR_NO_ERROR) {
       return outcomes_.push_back({message, {Receipt::Kind::kDelivered}});
     }
-    if (ConcernsRecord(error) && !alone_) return suspects_.push_back(message);
+    if (ConcernsRecord(error) && !topic.alone) return topic.suspects.push_back(message);
     const bool rejected = ConcernsRecord(error) || (message->route && ConcernsTopic(error));
     failed_ = failed_ || !rejected;
     outcomes_.push_back({message,
@@ -106,10 +126,7 @@ class Kafka final : public Destination {
   KafkaLog log_;
   Inbox<bool> signal_{0};  // It gets no items.
   std::unique_ptr<KafkaProducer> producer_;
-  Group started_;  // The producer lacks them.
-  Group suspects_;
-  std::vector<Group> halves_;  // Of earlier suspects; the next one is last.
-  bool alone_ = false;         // The record in flight has had no neighbor.
+  std::map<std::string, Topic> topics_;
   bool failed_ = false;
   std::vector<Outcome> outcomes_;
 };

@@ -44,6 +44,7 @@ class Delivery {
   void Join();
 
   const Registration& registration() const { return route_.registration; }
+  bool has_attempt_limit() const { return route_.attempts_max > 0; }
   DestinationMetrics& metrics() const { return route_.metrics; }
   std::string problem() const { return problem_.Get(); }
 

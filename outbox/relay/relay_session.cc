@@ -63,14 +63,14 @@ Status RelaySession::Identify() {
   return Ok();
 }
 
-// An agent without the claim cancels only its own tries.
+// An agent without the claim takes part, because the one with it may reach no leader.
 Status RelaySession::Cancel(Store& store) {
   if (const std::vector<RowId> aborted = tries_->Aborted(); !aborted.empty()) {
     const auto pending = store.CancelNow(destination_, aborted);
     if (!pending.ok()) return pending.status();
     tries_->Keep(aborted, *pending);
   }
-  const bool due = claimed_ && TakeTurn(&cancel_at_, kCancelInterval);
+  const bool due = TakeTurn(&cancel_at_, claimed_ ? kCancelInterval : kUnlockedTryAge);
   return due ? store.CancelTries(destination_, kUnlockedTryAge) : Ok();
 }
 

@@ -65,6 +65,7 @@ std::string Upkeep::Register() {
 
 std::string Upkeep::Survey() {
   const auto backlogs = store_.WithRetry([](Store& store) { return store.Survey(); });
+  std::string outdated;
   for (const auto& delivery : deliveries_) {
     DestinationMetrics& metrics = delivery->metrics();
     metrics.up.Set(0);
@@ -77,6 +78,10 @@ std::string Upkeep::Survey() {
       continue;
     }
     if (own->lacks_kind) registered_ = false;
+    if (delivery->has_attempt_limit() && !own->upgraded) {
+      outdated = "attempts_max needs newer tables: run `assentctl resource init " + resource_ +
+                 " --outbox --upgrade`";
+    }
     metrics.dead_letters.Set(own->dead_letters);
     metrics.messages.Set(own->messages);
     metrics.oldest_age_ms.Set(own->oldest_age.count());
@@ -84,6 +89,7 @@ std::string Upkeep::Survey() {
     metrics.up.Set(1);
   }
   if (!backlogs.ok()) return "its backlog can't be read: " + backlogs.status().message();
+  if (!outdated.empty()) return outdated;
   for (const Backlog& backlog : *backlogs) {
     if (std::string problem = ProblemOf(backlog); !problem.empty()) return problem;
   }

@@ -15,6 +15,7 @@ namespace {
 // A page has this many bytes of payloads at most, or one message.
 constexpr int64_t kReadBytesMax = 4 << 20;
 constexpr size_t kParkedAtOnce = 2'000;
+constexpr size_t kDrainedLanesMax = 16;  // Each costs a statement.
 
 MonotonicTime ReaderNow() { return std::chrono::steady_clock::now(); }
 
@@ -31,7 +32,9 @@ Result<Page> LaneReader::Read() && {
   const adapters::Value& due_in = state->at(0)[1];
   page_.has_blocks = !IsNull(due_in);
   if (IntegerOf(state->at(0)[0]) != 0) return std::move(page_);
-  Status status = page_.has_blocks && IntegerOf(due_in) <= 0 ? ReadDueLanes() : Ok();
+  const bool due = page_.has_blocks && IntegerOf(due_in) <= 0;
+  Status status = due ? ReadDueLanes(/*retries=*/false) : Ok();
+  if (status.ok() && due) status = ReadDueLanes(/*retries=*/true);
   if (status.ok()) status = ReadMainQueue();
   if (status.ok()) status = FetchLargePayloads();
   if (status.ok() && page_.has_blocks) status = Park();
@@ -39,38 +42,60 @@ Result<Page> LaneReader::Read() && {
   return std::move(page_);
 }
 
-Status LaneReader::ReadDueLanes() {
+Status LaneReader::ReadDueLanes(bool retries) {
+  const Result<bool> upgraded = runner_.Upgraded();
+  if (!upgraded.ok()) return upgraded.status();
   Values parameters = {destination_};
   const std::string busy =
       request_.busy.empty() ? "" : " AND lane NOT IN " + BindLanes(request_.busy, parameters);
   const std::string queue = runner_.dialect().parked_queue("b.destination", "b.lane");
+  const size_t limit = retries ? request_.due_lanes_max : kDrainedLanesMax;
   auto due = runner_.Query(
       "reading blocked keys",
-      Concat({"SELECT seq, {head_id}, lane, failures, ", queue, ", (SELECT o.id", kFromQueue, queue,
-              OldestRows(1),
-              ") FROM (SELECT * FROM #blocks WHERE destination = $1 AND until_ms <= {now}", busy,
-              " ORDER BY until_ms LIMIT ", std::to_string(request_.due_lanes_max), ") b"}),
+      Concat({"SELECT seq, {head_id}, lane, failures, ", *upgraded ? "faults, " : "0, ", queue,
+              ", (SELECT o.id", kFromQueue, queue, OldestRows(1),
+              ") FROM (SELECT * FROM #blocks WHERE destination = $1 AND until_ms <= {now}",
+              retries ? " AND failures > 0" : " AND failures = 0", busy,
+              " ORDER BY until_ms LIMIT ", std::to_string(limit), ") b"}),
       parameters);
   if (!due.ok()) return due.status();
   std::vector<std::string> ended;
-  size_t retries = 0;
+  std::vector<std::string> drained;
   for (Values& row : *due) {
     const Block block{.row = {IntegerOf(row[0]), TakeString(row[1])},
                       .lane = TakeString(row[2]),
-                      .failures = static_cast<int>(IntegerOf(row[3]))};
+                      .failures = static_cast<int>(IntegerOf(row[3])),
+                      .faults = static_cast<int>(IntegerOf(row[4]))};
+    // A deposed relay may have added a failure since the lane was read.
+    if (Has(block.lane)) continue;
     const size_t before = page_.rows.size();
-    const Result<bool> has_rows = ReadDueLane(block, TakeString(row[4]), TakeString(row[5]));
+    const Result<bool> has_rows = ReadDueLane(block, TakeString(row[5]), TakeString(row[6]));
     if (!has_rows.ok()) return has_rows.status();
     if (!*has_rows) ended.push_back(block.lane);
-    retries += page_.rows.size() > before && page_.rows[before].failures > 0 ? 1 : 0;
+    if (page_.rows.size() > before && page_.rows[before].failures == 0)
+      drained.push_back(block.lane);
   }
-  page_.more = ended.size() < due->size();
-  page_.more_parked = due->size() == request_.due_lanes_max && retries == 0;
-  if (ended.empty()) return Ok();
-  parameters = {destination_};
-  const std::string lanes = BindLanes(ended, parameters);
+  page_.more = page_.more || ended.size() < due->size();
+  const bool crowded = due->size() == limit;
+  page_.more_parked = page_.more_parked || (crowded && ended.size() + drained.size() == limit);
+  // The lanes without failures take turns.
+  const Status moved =
+      retries || crowded
+          ? ChangeBlocks("UPDATE #blocks SET failures = 0, until_ms = {now}", drained)
+          : Ok();
+  return moved.ok() ? ChangeBlocks("DELETE FROM #blocks", ended) : moved;
+}
+
+bool LaneReader::Has(const std::string& lane) const {
+  return std::ranges::any_of(page_.rows, [&](const Message& row) { return row.lane() == lane; });
+}
+
+Status LaneReader::ChangeBlocks(std::string_view change, const std::vector<std::string>& lanes) {
+  if (lanes.empty()) return Ok();
+  Values parameters = {destination_};
+  const std::string list = BindLanes(lanes, parameters);
   return runner_
-      .Change("ending blocks", "DELETE FROM #blocks WHERE destination = $1 AND lane IN " + lanes,
+      .Change("ending blocks", Concat({change, " WHERE destination = $1 AND lane IN ", list}),
               parameters)
       .status();
 }
@@ -85,8 +110,10 @@ Result<bool> LaneReader::ReadDueLane(const Block& block, const std::string& queu
           ? Take(" AND o.seq = $2 AND o.id = $3", {destination_, block.row.seq, block.row.id}, 1)
           : Take("", {queue}, alone ? 1 : std::max<size_t>(request_.rows_max / 8, 1));
   if (!found.ok()) return found.status();
-  if (page_.rows.size() > before && page_.rows[before].row == block.row)
+  if (page_.rows.size() > before && page_.rows[before].row == block.row) {
     page_.rows[before].failures = block.failures;
+    page_.rows[before].faults = block.faults;
+  }
   return *found > 0 || !parked_head.empty();
 }
 
@@ -105,11 +132,25 @@ Status LaneReader::ReadMainQueue() {
   const Result<size_t> found = Take(condition, parameters, request_.rows_max);
   page_.scan = ReaderNow() - began;
   if (!found.ok()) return found.status();
-  if (*found == request_.rows_max || full_) {
-    page_.more = true;
-    if (page_.rows.size() > before) scanned_to_ = page_.rows.back().row.seq;
-  }
-  return Ok();
+  if (*found < request_.rows_max && !full_) return Ok();
+  page_.more = true;
+  if (page_.rows.size() > before) scanned_to_ = page_.rows.back().row.seq;
+  return request_.newest ? ReadNewestLane(condition, parameters) : Ok();
+}
+
+Status LaneReader::ReadNewestLane(const std::string& condition, const Values& parameters) {
+  auto newest = runner_.Query(
+      "reading the outbox",
+      Concat({"SELECT {lane}", kFromQueue, "$1", condition, " ORDER BY o.seq DESC LIMIT 1"}),
+      parameters);
+  if (!newest.ok() || newest->empty()) return newest.status();
+  const std::string lane = TakeString(newest->at(0)[0]);
+  if (Has(lane)) return Ok();
+  bytes_ = 0;
+  full_ = false;
+  return Take(" AND {lane} = $2 AND o.operation <> 'open'", {destination_, adapters::Bytes{lane}},
+              1)
+      .status();
 }
 
 Result<size_t> LaneReader::Take(std::string_view condition, const Values& parameters,

@@ -23,13 +23,17 @@ class LaneReader {
   Result<Page> Read() &&;
 
  private:
-  Status ReadDueLanes();
+  // Either those that are due for a retry, or the others that have a block.
+  Status ReadDueLanes(bool retries);
   // `parked_head` is the UUID of the queue's first row, if any. Returns whether the lane has rows.
   Result<bool> ReadDueLane(const Block& block, const std::string& queue,
                            const std::string& parked_head);
   Status ReadMainQueue();
+  Status ReadNewestLane(const std::string& condition, const Values& parameters);
+  Status ChangeBlocks(std::string_view change, const std::vector<std::string>& lanes);
   // Adds the first rows of the queue $1 that meet the condition. Returns how many it has found.
   Result<size_t> Take(std::string_view condition, const Values& parameters, size_t limit);
+  bool Has(const std::string& lane) const;
   Status FetchLargePayloads();
   Status Park();
 

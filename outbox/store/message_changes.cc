@@ -48,7 +48,7 @@ Status MessageChanges::AddBlocks(const std::string& destination, const std::vect
 }
 
 Status MessageChanges::InsertBlocks(const std::string& destination,
-                                    const std::vector<const Block*>& blocks, bool with_responses) {
+                                    const std::vector<const Block*>& blocks, bool upgraded) {
   Values values = {destination};
   const auto bind = [&values](adapters::Value value) {
     values.push_back(std::move(value));
@@ -62,13 +62,15 @@ Status MessageChanges::InsertBlocks(const std::string& destination,
     rows += Concat({rows.empty() ? "" : ", ", "($1, ", bind(adapters::Bytes{block->lane}), ", ",
                     bind(block->row.seq), ", ", bind(block->row.id), ", ",
                     bind(int64_t{block->failures}), ", ", until, ", ",
-                    bind(adapters::Bytes{StoredReason(*block, with_responses)}), ")"});
+                    bind(adapters::Bytes{StoredReason(*block, upgraded)}),
+                    upgraded ? ", " + std::to_string(block->faults) + ")" : ")"});
   }
+  std::vector<std::string_view> columns = {"seq", "{head_id}", "failures", "until_ms", "reason"};
+  if (upgraded) columns.emplace_back("faults");
   return runner_
       .Change("blocking keys",
               "INSERT INTO #blocks VALUES " + rows +
-                  runner_.dialect().on_conflict(
-                      "destination, lane", {"seq", "{head_id}", "failures", "until_ms", "reason"}),
+                  runner_.dialect().on_conflict("destination, lane", columns),
               values)
       .status();
 }

@@ -23,7 +23,7 @@ class MessageChanges {
 
  private:
   Status InsertBlocks(const std::string& destination, const std::vector<const Block*>& blocks,
-                      bool with_responses);
+                      bool upgraded);
 
   SqlRunner& runner_;
 };

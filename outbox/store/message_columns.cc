@@ -61,8 +61,9 @@ std::string OfBlock(std::string_view column, std::string_view condition) {
 }
 
 std::string OldestRows(size_t limit) {
-  // MySQL would sort all rows of a queue that a correlated subquery names.
-  return " ORDER BY o.destination, o.seq LIMIT " +
+  // MySQL needs both columns to use the index in a correlated subquery, and MariaDB only the
+  // second.
+  return " ORDER BY /*!80000 o.destination, */ o.seq LIMIT " +
          std::to_string(std::min<size_t>(limit, INT32_MAX));
 }
 

@@ -108,14 +108,15 @@ Result<Backlog> MessageQueries::BacklogOf(const std::string& destination) {
       runner_.Query(kWhat, "SELECT * FROM #destinations WHERE name = $1", {destination});
   if (!registered.ok()) return registered.status();
   const Values& row = rows->at(0);
+  const bool upgraded = !registered->empty() && registered->at(0).size() > kKindColumn;
   return Backlog{.destination = destination,
                  .paused = IntegerOf(row[0]) != 0,
                  .messages = std::min(IntegerOf(row[1]), kCountMax),
                  .oldest_age = std::max(AgeOf(row[2]), AgeOf(row[3])),
                  .blocked_keys = IntegerOf(row[4]),
                  .dead_letters = IntegerOf(row[5]),
-                 .lacks_kind = !registered->empty() && registered->at(0).size() > kKindColumn &&
-                               IsNull(registered->at(0)[kKindColumn])};
+                 .upgraded = upgraded,
+                 .lacks_kind = upgraded && IsNull(registered->at(0)[kKindColumn])};
 }
 
 Result<std::vector<Backlog>> MessageQueries::Survey() {
@@ -221,11 +222,13 @@ Result<std::vector<LaneRow>> MessageQueries::Select(const std::string& destinati
       // The text is not searched in the response, which the caller may not be allowed to read.
       return Rows(
           Concat({"SELECT b.seq, b.{head_id}, b.lane FROM #blocks b WHERE b.destination = $1"
-                  " AND b.failures > 0 AND POSITION($2 IN {reason_line}) > 0 AND ",
+                  " AND b.lane ",
+                  selection.after_lane ? ">" : ">=",
+                  " $3 AND b.failures > 0 AND POSITION($2 IN {reason_line}) > 0 AND ",
                   OfBlockedRow(Concat({"CASE WHEN o.operation = 'message' AND ", kSealOfRow,
                                        " IS NULL THEN 1 END"})),
-                  " = 1"}),
-          {destination, text});
+                  " = 1 ORDER BY b.lane"}),
+          {destination, text, adapters::Bytes{selection.after_lane.value_or("")}});
     case Selection::Kind::kOfKey:
       break;
   }

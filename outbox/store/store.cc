@@ -29,19 +29,20 @@ Status CheckStoredName(std::string_view what, const std::string& name) {
 
 adapters::Value MillisecondsValue(Milliseconds time) { return static_cast<int64_t>(time.count()); }
 
-// The regular expression for assent_publish_message, in the syntax that all databases share.
+// The regular expression that a route must match, in the syntax that all databases share. The
+// routine appends a tab to the route, because MySQL's `$` also matches before U+2028.
 std::string RoutesExpression(const std::vector<std::string>& routes) {
-  std::string choices;
+  std::string choices = "^\t";  // No route is empty.
   for (const std::string& route : routes) {
     const bool is_prefix = route.ends_with('*');
-    choices += choices.empty() ? "" : "|";
+    choices += "|^";
     for (const unsigned char c : route.substr(0, route.size() - (is_prefix ? 1 : 0))) {
       if (c < 0x80 && std::ispunct(c) != 0) choices += '\\';
       choices += static_cast<char>(c);
     }
-    choices += is_prefix ? "" : "$";
+    choices += is_prefix ? "" : "\t";
   }
-  return choices.empty() ? "^$" : Concat({"^(", choices, ")"});
+  return choices;
 }
 
 class SqlStore final : public Store {
@@ -214,9 +215,10 @@ class SqlStore final : public Store {
     return *deleted > 0;
   }
 
-  Result<int64_t> Discard(const std::string& destination, const Selection& selection) override {
+  Result<int64_t> Discard(const std::string& destination, Selection& selection) override {
     const auto rows = queries_.Select(destination, selection);
     if (!rows.ok()) return rows.status();
+    if (!rows->empty()) selection.after_lane = rows->back().lane;
     return DiscardRows(destination, selection.kind == Selection::Kind::kDead, *rows);
   }
 

@@ -38,6 +38,7 @@ struct Backlog {
   Milliseconds oldest_age{0};
   int64_t blocked_keys = 0;
   int64_t dead_letters = 0;
+  bool upgraded = false;    // The tables have the columns of this version.
   bool lacks_kind = false;  // The tables were upgraded after its registration.
 };
 
@@ -66,6 +67,8 @@ struct Selection {
   };
   Kind kind = Kind::kFailing;
   std::string text{};
+  // Each batch advances it, so that the successor of a discarded message is not selected.
+  std::optional<std::string> after_lane{};
 };
 
 // The statements of a service's branch. Each of the first two changes exactly one row, or none if
@@ -126,7 +129,7 @@ class Store {
   // False: the row is locked, or has moved.
   virtual Result<bool> Discard(const std::string& destination, const Listed& row) = 0;
   // This and Replay change one batch, and return its size; 0 if nothing is left.
-  virtual Result<int64_t> Discard(const std::string& destination, const Selection& selection) = 0;
+  virtual Result<int64_t> Discard(const std::string& destination, Selection& selection) = 0;
   // Returns the oldest dead letters, or only this one, to the main queue.
   virtual Result<int64_t> Replay(const std::string& destination,
                                  const std::optional<RowId>& row) = 0;

@@ -165,7 +165,7 @@ class OnPostgresql(Installed, unittest.TestCase):
                         + assentctl("resource", "script", "postgresql", "bank"))
 
     def test_a_repetition_needs_neither_a_lock_nor_the_ownership_of_a_table(self) -> None:
-        def give_to(owner):
+        def give_to(owner: str) -> None:
             self.server.run(*(f"ALTER {name} OWNER TO {owner}" for name in (
                 "SCHEMA assent_history", "TABLE assent_history.marks",
                 "TABLE assent_history.commits", "FUNCTION assent_history.note_commit")))

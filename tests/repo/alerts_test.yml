@@ -371,6 +371,16 @@ tests:
       - {eval_time: 17m, expr: 'count(ALERTS{alertname="AssentOutboxDelayed", alertstate="firing", destination="events"})', exp_samples: [{value: 1}]}
       - {eval_time: 31m, expr: 'count(ALERTS{alertname="AssentOutboxDelayed"})', exp_samples: []}
 
+  - name: a destination has dead letters from minute 10 to minute 20
+    interval: 30s
+    input_series:
+      - {series: 'assent_outbox_up{cluster="a", instance="4", resource="pg", destination="events"}', values: '1x60'}
+      - {series: 'assent_outbox_dead_letters{cluster="a", instance="4", resource="pg", destination="events"}', values: '0x19 2x19 0x20'}
+    promql_expr_test:
+      - {eval_time: 9m, expr: 'count(ALERTS{alertname="AssentOutboxDeadLetters"})', exp_samples: []}
+      - {eval_time: 16m, expr: 'count(ALERTS{alertname="AssentOutboxDeadLetters", alertstate="firing"})', exp_samples: [{value: 1}]}
+      - {eval_time: 21m, expr: 'count(ALERTS{alertname="AssentOutboxDeadLetters"})', exp_samples: []}
+
   - name: a second agent keeps an old age, and from minute 10 to minute 20 no agent reads the outbox
     interval: 30s
     input_series:

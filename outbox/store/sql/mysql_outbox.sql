@@ -52,6 +52,7 @@ CREATE TABLE IF NOT EXISTS assent_blocks (
   failures BIGINT NOT NULL,
   until_ms BIGINT NOT NULL,
   reason VARBINARY(1024) NOT NULL,
+  faults BIGINT NOT NULL DEFAULT 0, -- The failures that count towards an attempt limit.
   PRIMARY KEY (destination, lane)
 ) ENGINE=InnoDB;
 
@@ -127,7 +128,8 @@ BEGIN
     CALL assent_excerpt(route, problem);
     SET problem = CONCAT('invalid route ', problem, '; use 1 to 255 bytes without control characters');
   ELSEIF route IS NOT NULL
-      AND (CONVERT(route USING utf8mb4) COLLATE utf8mb4_bin REGEXP its_routes) IS NOT TRUE THEN
+      AND (CONVERT(CONCAT(route, '\t') USING utf8mb4) COLLATE utf8mb4_bin REGEXP its_routes)
+        IS NOT TRUE THEN
     CALL assent_excerpt(route, problem);
     SET problem = CONCAT('the route ', problem, ' is not allowed; add it to the destination''s routes');
   ELSEIF tombstone AND its_kind <> 'kafka' THEN
@@ -221,7 +223,8 @@ END;
 -- outbox without the column assent_blocks.id.
 SET @assent_upgrade = IF(EXISTS (SELECT 1 FROM information_schema.columns
     WHERE table_schema = DATABASE() AND table_name = 'assent_blocks' AND column_name = 'head_id'),
-  'DO 0', 'ALTER TABLE assent_blocks CHANGE id head_id VARBINARY(36) NOT NULL');
+  'DO 0',
+  'ALTER TABLE assent_blocks CHANGE id head_id VARBINARY(36) NOT NULL, ADD faults BIGINT NOT NULL DEFAULT 0');
 
 PREPARE assent_upgrade FROM @assent_upgrade;
 

@@ -63,6 +63,7 @@ CREATE TABLE IF NOT EXISTS assent_messages.blocks (
   failures bigint NOT NULL,
   until_ms bigint NOT NULL,
   reason bytea NOT NULL,
+  faults bigint NOT NULL DEFAULT 0, -- The failures that count towards an attempt limit.
   PRIMARY KEY (destination, lane)
 );
 
@@ -143,7 +144,7 @@ BEGIN
       OR route ~ E'[\\x01-\\x1f\\x7f]' THEN
     RAISE 'assent_publish: invalid route "%"; use 1 to 255 bytes without control characters',
       left(route, 40) USING ERRCODE = '22023';
-  ELSIF route IS NOT NULL AND (route COLLATE "C" ~ registered.routes) IS NOT TRUE THEN
+  ELSIF route IS NOT NULL AND ((route || chr(9)) COLLATE "C" ~ registered.routes) IS NOT TRUE THEN
     RAISE 'assent_publish: the route "%" is not allowed; add it to the destination''s routes', route
       USING ERRCODE = '22023';
   ELSIF tombstone AND registered.kind <> 'kafka' THEN
@@ -289,6 +290,7 @@ BEGIN
     PERFORM set_config('lock_timeout', '2s', true); -- New publishers wait meanwhile.
     ALTER TABLE assent_messages.destinations ADD kind text, ADD routes text;
     ALTER TABLE assent_messages.blocks RENAME id TO head_id;
+    ALTER TABLE assent_messages.blocks ADD faults bigint NOT NULL DEFAULT 0;
     PERFORM set_config('lock_timeout', earlier_timeout, true);
   END IF;
 END $$;

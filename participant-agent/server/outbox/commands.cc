@@ -85,11 +85,10 @@ Status InBatches(outbox::Store& store, const std::string& name, v1::OutboxReply*
 Status DiscardInBulk(outbox::Store& store, const OutboxAction& request, v1::OutboxReply* reply) {
   using Kind = outbox::Selection::Kind;
   const std::string& name = request.destination();
-  const outbox::Selection selection{request.action() == OutboxAction::DISCARD_KEY ? Kind::kOfKey
-                                    : request.action() == OutboxAction::DISCARD_DEAD
-                                        ? Kind::kDead
-                                        : Kind::kFailing,
-                                    request.match()};
+  outbox::Selection selection{request.action() == OutboxAction::DISCARD_KEY    ? Kind::kOfKey
+                              : request.action() == OutboxAction::DISCARD_DEAD ? Kind::kDead
+                                                                               : Kind::kFailing,
+                              request.match()};
   return InBatches(store, name, reply, [&] { return store.Discard(name, selection); });
 }
 

@@ -165,7 +165,7 @@ class Bench:
 
     def _discard_failing(self, resource: str) -> None:
         database = self._databases[resource]
-        database.server.run(f"TRUNCATE {database.tables}outbox", f"TRUNCATE {database.tables}blocks")
+        database.server.run(*(f"TRUNCATE {database.tables}{one}" for one in ("outbox", "blocks")))
 
     def beside_blocked_key(self, resource: str, count: int) -> Tuple[float, float]:
         """The time to park a failing key's backlog, which arrives at once, and the p50 then."""

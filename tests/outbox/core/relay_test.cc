@@ -156,6 +156,20 @@ TEST_F(RelayTest, AnOutageIsProbedWithTheNewestMessageAndAGrowingPause) {
   EXPECT_GE(probes[20] - probes[19], seconds(1));
 }
 
+TEST_F(RelayTest, AProbeComesFromBeyondAFullPageOfFailingMessages) {
+  Page full = Rows(std::string(100, '.'));
+  full.more = true;
+  Answer(Read(full), kDown);
+  ASSERT_TRUE(exchange_);
+  EXPECT_TRUE(exchange_->read->newest);
+  full = Rows("..", 1000);
+  full.more = true;
+  Read(full);
+  EXPECT_FALSE(exchange_);
+  now_ += Milliseconds(100);
+  EXPECT_THAT(Next(), ElementsAre(1001));
+}
+
 TEST_F(RelayTest, OneDeliveryEndsAnOutage) {
   Answer(Read(Rows(std::string(40, '.'))), kDown);
   now_ += Milliseconds(100);
@@ -194,10 +208,11 @@ TEST_F(RelayTest, RetriesNeitherPauseNorCrowdOutFirstAttempts) {
 
 TEST_F(RelayTest, OnlyItsOwnFailuresMakeAMessageADeadLetter) {
   Configure({.attempts_max = 3});
-  Page page = Rows("abcde", 1, /*failures=*/2);
+  Page page = Rows("abcdef", 1, /*failures=*/9);
+  for (size_t i = 0; i < 5; ++i) page.rows[i].faults = 2;
   page.rows[1].operation = Operation::kConfirm;
   Read(page);
-  Answer({1, 2}, kRefused);
+  Answer({1, 2, 6}, kRefused);
   Answer({3}, kDown);
   now_ += Milliseconds(1);
   Answer({4}, kAccepted);
@@ -207,7 +222,9 @@ TEST_F(RelayTest, OnlyItsOwnFailuresMakeAMessageADeadLetter) {
     return testing::Field(&Block::row, testing::Field(&RowId::seq, seq));
   };
   EXPECT_THAT(settlement.dead, ElementsAre(is_row(1), is_row(5)));
-  EXPECT_THAT(settlement.blocks, ElementsAre(is_row(2), is_row(3)));
+  EXPECT_THAT(settlement.blocks, ElementsAre(is_row(2), is_row(6), is_row(3)));
+  EXPECT_EQ(settlement.blocks.at(1).faults, 1);
+  EXPECT_EQ(settlement.blocks.at(2).faults, 2);
 }
 
 TEST_F(RelayTest, APermanentRejectionIsRetriedHourlyOrIsADeadLetterAtOnce) {

@@ -1,6 +1,7 @@
 // Blocked lanes, their parked rows, and dead letters.
 #include <map>
 #include <random>
+#include <set>
 
 #include "base/mutant.h"
 #include "tests/outbox/store/fixture.h"
@@ -46,6 +47,7 @@ TEST_P(Outbox, ABlockHidesItsLaneUntilItExpires) {
     AddBlocks("events", {BlockOf(messages[0], Milliseconds(50))});
     EXPECT_TRUE(test_support::WaitUntil([&] { return Payloads() == Strings{"k1"}; }));
     EXPECT_EQ(Read().at(0).failures, 3);
+    EXPECT_EQ(Read().at(0).faults, upgraded ? 2 : 0);
     EXPECT_EQ(Must(store_->Unblock("events")), 2);
     EXPECT_EQ(Must(store_->Read("events", {9, 9, {"k"}})).rows.at(0).payload, "alone");
     Deliver(Read());
@@ -70,6 +72,30 @@ TEST_P(Outbox, ParkedRowsKeepTheirAgeAndTheirLargePayloads) {
   EXPECT_TRUE(Payloads() == Strings(2, large));
 }
 
+TEST_P(Outbox, ParkedLanesTakeTurnsAndLeaveRoomForRetries) {
+  for (int i = 0; i < 20; ++i) app_->Send(std::to_string(i), "p");
+  std::vector<Block> blocks;
+  for (const Message& row : Read()) blocks.push_back({.row = row.row, .lane = row.lane()});
+  blocks.back().failures = 1;
+  AddBlocks("events", blocks);
+  std::set<std::string> lanes;
+  for (int i = 0; i < 2; ++i) {
+    const Page page = Must(store_->Read("events", {.rows_max = 9, .due_lanes_max = 1}));
+    EXPECT_TRUE(page.more_parked);
+    EXPECT_EQ(page.rows.back().failures, 1);
+    for (const Message& row : page.rows) lanes.insert(row.lane());
+  }
+  EXPECT_EQ(lanes.size(), 20u);
+}
+
+TEST_P(Outbox, AFullPageCanEndWithTheFirstRowOfTheNewestLane) {
+  for (const char* payload : {"a1", "b1", "c1", "d1", "c2", "e1"})
+    app_->Send(std::string(1, payload[0]), payload);
+  const Page page = Must(store_->Read("events", {.rows_max = 1, .busy = {"e"}, .newest = true}));
+  EXPECT_THAT(page.rows, ElementsAre(testing::Field(&Message::payload, "a1"),
+                                     testing::Field(&Message::payload, "c1")));
+}
+
 TEST_P(Outbox, EveryReadReturnsTheFirstRowsOfItsLanes) {
   // Returns whether all reads were right.
   const auto run = [this](int steps) {
@@ -79,7 +105,10 @@ TEST_P(Outbox, EveryReadReturnsTheFirstRowsOfItsLanes) {
       const std::string key(1, static_cast<char>('a' + random() % 4));
       app_->Send(key, undelivered[key].emplace_back(std::to_string(step)));
       std::map<std::string, std::vector<Message>> lanes;
-      for (Message& row : Must(store_->Read("events", {1 + random() % 24, 1 + random() % 3})).rows)
+      for (Message& row :
+           Must(
+               store_->Read("events", {1 + random() % 24, 1 + random() % 3, {}, random() % 2 == 0}))
+               .rows)
         lanes[row.lane()].push_back(row);
       for (auto& [lane, rows] : lanes) {
         for (size_t i = 0; i < rows.size(); ++i) {
@@ -137,7 +166,8 @@ TEST_P(Outbox, ADeadLetterLeavesItsLaneAndCanBeReplayed) {
   EXPECT_THAT(Payloads(), ElementsAre("parked", "unparked"));
   Must(store_->Settle("events", {.dead = {block, BlockOf(messages[2], {})}}));
   EXPECT_TRUE(Must(store_->Discard("events", dead)));
-  EXPECT_EQ(Must(store_->Discard("events", Selection{Selection::Kind::kDead})), 1);
+  Selection all{Selection::Kind::kDead};
+  EXPECT_EQ(Must(store_->Discard("events", all)), 1);
   EXPECT_EQ(app_->Run("SELECT COUNT(*) FROM #outbox"), "0");
 }
 
@@ -153,12 +183,17 @@ TEST_P(Outbox, BulkDiscardsSpareCancelsAndSealedMessages) {
   AddBlocks("events",
             {BlockOf(rows[0], kHour), other, BlockOf(rows[4], kHour), BlockOf(rows[5], kHour)});
   Read();
-  EXPECT_EQ(Must(store_->Discard("events", Selection{Selection::Kind::kFailing, "400"})), 1);
-  EXPECT_THAT(Payloads(), ElementsAre("a"));
+  Selection failing{Selection::Kind::kFailing, "400"};
+  EXPECT_EQ(Must(store_->Discard("events", failing)), 1);
+  ASSERT_THAT(Payloads(), ElementsAre("a"));
+  AddBlocks("events", {BlockOf(rows[1], kHour)});
+  EXPECT_EQ(Must(store_->Discard("events", failing)), 0) << "the successor has been discarded";
+  AddBlocks("events", {{.row = rows[1].row, .lane = "a"}});
   app_->Send("b", "not parked");
-  const Selection of_key{Selection::Kind::kOfKey, "b"};
+  Selection of_key{Selection::Kind::kOfKey, "b"};
   for (const int count : {1, 2, 0}) EXPECT_EQ(Must(store_->Discard("events", of_key)), count);
-  EXPECT_EQ(Must(store_->Discard("events", Selection{Selection::Kind::kFailing})), 0);
+  failing = {Selection::Kind::kFailing};
+  EXPECT_EQ(Must(store_->Discard("events", failing)), 0);
   EXPECT_THAT(KeysOf(Must(store_->List("events", Listing::kUndelivered, 9))),
               ElementsAre("a", "sealed", "none"));
 }

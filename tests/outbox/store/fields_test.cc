@@ -34,6 +34,8 @@ TEST_P(Outbox, TheFieldsOfAMessageAreKeptExactly) {
   EXPECT_EQ(messages[1].route, kKafkaEvents.routes[1]);
   EXPECT_THAT(messages[1].headers, IsEmpty());
   EXPECT_FALSE(messages[2].tombstone || messages[2].route);
+  Must(store_->Register({"events", 99, false, "rabbitmq", {"*"}}));
+  EXPECT_EQ(app_->PublishMessage("k", "p", {kNull, kNull, "\u2028any"}).error, "");
 }
 
 TEST_P(Outbox, InvalidFieldsAreRefused) {
@@ -49,7 +51,8 @@ TEST_P(Outbox, InvalidFieldsAreRefused) {
   }
   cases.push_back({"invalid content type", {kNull, "é"}});
   cases.push_back({"invalid id", {kNull, kNull, kNull, "01234567-89AB-cdef-0123-456789abcdef"}});
-  for (const char* route : {"orders", "ordersX", "Orders.a", "x.orders.a", "a(b)+\\[é 1]x", "abb"})
+  for (const char* route : {"orders", "ordersX", "Orders.a", "x.orders.a", "a(b)+\\[é 1]x",
+                            "a(b)+\\[é 1]\u2028", "abb"})
     cases.push_back({"is not allowed", {kNull, kNull, route}});
   for (const auto& [says, fields] : cases) {
     const Reply reply = app_->PublishMessage("k", "p", fields);

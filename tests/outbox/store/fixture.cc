@@ -224,12 +224,14 @@ Block Outbox::BlockOf(const Message& message, Milliseconds pause) {
   return {.row = message.row,
           .lane = message.lane(),
           .failures = 3,
+          .faults = 2,
           .pause = pause,
           .reason = "HTTP 400"};
 }
 
 void Outbox::Downgrade() {
   app_->Run("ALTER TABLE #blocks RENAME COLUMN head_id TO id");
+  app_->Run("ALTER TABLE #blocks DROP faults");
   app_->Run("ALTER TABLE #destinations DROP kind, DROP routes");
   store_ = OpenStore(options_);
 }

@@ -4,7 +4,7 @@ from typing import Any, Dict, List
 
 from assent_testkit.outbox.cluster import OutboxCluster
 from assent_testkit.outbox.databases import BOTH
-from assent_testkit.outbox.receivers import Arrival
+from assent_testkit.outbox.receivers import Arrival, note
 from assent_testkit.outbox.webhook import Request, Response
 from assent_testkit.testbed import unique
 from assent_testkit.waiting import wait_until
@@ -52,6 +52,15 @@ class FailingKeys(SharedClusterCase):
             self.outbox("retry", resource, "events")
             self.wait_until_drained(resource)
             self.assertEqual({key: self.first_deliveries(key) for key in keys}, hanging)
+
+    def test_pages_of_messages_that_look_like_an_outage_hide_no_other(self) -> None:
+        for resource, database in self.bed.databases.items():
+            sql = database.publish_sql("events", None, note(unique(), [], status=403))
+            database.transact(lambda cursor: [cursor.execute(sql) for _ in range(1100)])
+            self.arrival(self.publish(resource, unique()))
+            self.outbox("pause", resource, "events")
+            database.server.run(f"DELETE FROM {database.tables}outbox")
+            self.outbox("resume", resource, "events")
 
     def test_messages_are_discarded_by_error_and_by_key(self) -> None:
         for resource in BOTH:

@@ -107,14 +107,9 @@ class NotEarly(Transactions, SharedClusterCase):
             self.bed.node.stop()
             self.bed.node.start()
             self.bed.wait_until_ready()
-            pauses: set[object] = set()
-
-            def held_repeatedly() -> bool:
-                pauses.update(self.bed.databases[PG].server.run(
-                    "SELECT until_ms FROM assent_messages.blocks WHERE failures > 0"))
-                return bool(self.first_deliveries(key)) or len(pauses) > 2
-
-            wait_until("the relay has held the message repeatedly", held_repeatedly)
+            wait_until("the relay has held the message repeatedly", lambda: (
+                self.first_deliveries(key) or any(
+                    one["failures"] > 1 for one in self.bed.blocked(PG))))
             self.assertEqual(self.first_deliveries(key), [])
         self.arrival(entry)
 

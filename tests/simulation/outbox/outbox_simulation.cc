@@ -119,7 +119,16 @@ outbox::Page OutboxSimulation::Read(const outbox::ReadRequest& request) {
       ++taken;
     }
   }
-  page.more = page.more || taken == request.rows_max;
+  if (taken < request.rows_max) return page;
+  page.more = true;
+  const std::string& newest = facts_.at(*table_.rbegin()).message.lane();
+  if (request.newest && !blocks_.contains(newest) &&
+      std::ranges::count(request.busy, newest) == 0 &&
+      std::ranges::count(page.rows, newest, &outbox::Message::lane) == 0) {
+    const auto is_visible = [this](int64_t seq) { return table_.contains(seq); };
+    page.rows.push_back(
+        facts_.at(*std::ranges::find_if(commit_order_[newest], is_visible)).message);
+  }
   return page;
 }
 
@@ -141,6 +150,7 @@ void OutboxSimulation::ReadDueLanes(const outbox::ReadRequest& request, outbox::
       page.rows.push_back(facts_.at(seq).message);
       if (seq != rows.front() || seq != block.row.seq || block.failures == 0) continue;
       page.rows.back().failures = block.failures;
+      page.rows.back().faults = block.faults;
       break;
     }
   }
@@ -155,7 +165,7 @@ void OutboxSimulation::Apply(const outbox::Settlement& settlement) {
   for (const outbox::Block& block : settlement.dead) {
     Fact& fact = facts_[block.row.seq];
     if (fact.message.operation != outbox::Operation::kMessage || attempts_max_ == 0 ||
-        block.failures < attempts_max_) {
+        block.faults < attempts_max_) {
       Fail("skipped", block.row.seq);
     }
     fact.dead = true;
