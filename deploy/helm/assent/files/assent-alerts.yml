@@ -204,6 +204,14 @@ groups:
           summary: "A message of {{ $labels.resource }} for {{ $labels.destination }} has waited for {{ $value | humanizeDuration }}."
           runbook_url: docs/operations/runbook.md#messages-are-not-delivered
 
+      - alert: AssentOutboxDeadLetters
+        expr: max by (cluster, resource, destination) (assent_outbox_dead_letters and assent_outbox_up == 1) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} messages of {{ $labels.resource }} for {{ $labels.destination }} have reached the attempt limit."
+          runbook_url: docs/operations/runbook.md#messages-are-not-delivered
+
       - alert: AssentOutboxDown
         expr: max by (cluster, resource, destination) (assent_outbox_up) == 0
         for: 5m
