@@ -309,6 +309,15 @@ tests:
       - {eval_time: 21m, expr: 'count(ALERTS{alertname="AssentHealthUnknown", alertstate="firing"})', exp_samples: [{value: 1}]}
       - {eval_time: 30m, expr: 'count(ALERTS{alertname="AssentHealthUnknown"})', exp_samples: []}
 
+  - name: resource_failing lasts from minute 10 to minute 20
+    interval: 30s
+    input_series:
+      - {series: 'assent_health_findings{cluster="a", instance="1", code="resource_failing", subject="x"}', values: '_x20 1x19 stale'}
+    promql_expr_test:
+      - {eval_time: 9m, expr: 'count(ALERTS{alertname="AssentResourceFailing"})', exp_samples: []}
+      - {eval_time: 15m, expr: 'count(ALERTS{alertname="AssentResourceFailing", alertstate="firing"})', exp_samples: [{value: 1}]}
+      - {eval_time: 30m, expr: 'count(ALERTS{alertname="AssentResourceFailing"})', exp_samples: []}
+
   - name: paused_long lasts through a leader change at minute 20
     interval: 30s
     input_series:

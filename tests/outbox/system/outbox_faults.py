@@ -2,11 +2,14 @@
 import random
 import time
 from functools import partial
+from pathlib import Path
 from typing import Callable, List, NamedTuple, Sequence
 
 from assent_testkit.outbox.cluster import OutboxCluster
 from assent_testkit.outbox.databases import Database
+from assent_testkit.programs import BIN
 from assent_testkit.testbed import Daemon
+from assent_testkit.waiting import wait_until
 from outbox_subscriptions import Subscription
 
 
@@ -54,3 +57,31 @@ def draw_faults(dice: random.Random, bed: OutboxCluster, subscriptions: Sequence
         dice.shuffle(round)
         faults += round
     return faults
+
+
+def _run_as(daemon: Daemon, programs: Path) -> None:
+    daemon.program = programs / daemon.program.name
+    _kill([daemon], 0)
+
+
+def _upgrade_tables(bed: OutboxCluster, database: Database) -> None:
+    """With a backlog. The command fails while a publisher holds its locks for 2 s."""
+    def until_done(*command: str) -> None:
+        wait_until(f"{command} succeeds", lambda: "assentctl:" not in bed.ctl(
+            "", *command, exits=(0, 1)).replace("assentctl: warning", ""))
+
+    until_done("outbox", "pause", database.resource, "events")
+    wait_until("messages are undelivered",
+               lambda: database.count("outbox WHERE destination = 'events'") >= 10)
+    until_done("resource", "init", database.resource, "--outbox", "--upgrade")
+    database.server.run(f"SELECT head_id FROM {database.tables}blocks")
+    until_done("outbox", "resume", database.resource, "events")
+
+
+def upgrade_steps(bed: OutboxCluster, released: Path) -> List[Fault]:
+    """For a cluster that runs the released programs. One agent of each database returns to them."""
+    return [*(Fault("upgrade", one.name, partial(_run_as, one, BIN)) for one in bed.servers),
+            *(Fault("table upgrade", one.resource, partial(_upgrade_tables, bed, one))
+              for one in bed.databases.values()),
+            *(Fault("downgrade", first.name, partial(_run_as, first, released))
+              for first, *_ in bed.agents_of.values())]

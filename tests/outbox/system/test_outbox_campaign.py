@@ -4,6 +4,7 @@ OUTBOX_MESSAGES  the least number of committed messages; a tenth as many tries c
 OUTBOX_SEED      fixes the transactions and the order of the faults, but not the interleaving
 OUTBOX_BROKERS   if not empty, Kafka and RabbitMQ are destinations too
 ASSENT_MYSQL     if not empty, the MySQL server in this folder is a third database
+ASSENT_RELEASED_BIN  if not empty, the cluster starts with these programs, and is upgraded
 OUTBOX_LOGS      a folder that receives the logs of the coordinators and agents
 """
 import math
@@ -13,6 +14,7 @@ import time
 import unittest
 from collections import Counter
 from contextlib import ExitStack
+from pathlib import Path
 from typing import Dict, List
 
 from assent_testkit.databases.mysql import Mysql
@@ -21,13 +23,14 @@ from assent_testkit.outbox.databases import Database, start_databases
 from assent_testkit.outbox.receivers import Arrival
 from assent_testkit.timeouts import HANG_TIMEOUT
 from assent_testkit.waiting import wait_until
-from outbox_faults import Fault, draw_faults
+from outbox_faults import Fault, draw_faults, upgrade_steps
 from outbox_load import LOCK_SECONDS, Load
 from outbox_subscriptions import subscribe
 from outbox_verdict import check_effects, check_messages, check_outcomes, check_tries, has_committed
 
 MESSAGES = int(os.getenv("OUTBOX_MESSAGES", "2000"))
 SEED = int(os.getenv("OUTBOX_SEED", "1"))
+RELEASED = os.getenv("ASSENT_RELEASED_BIN", "")
 _MESSAGES_PER_ROUND = 50_000
 
 
@@ -54,6 +57,8 @@ class Campaign(unittest.TestCase):
                 agent.options["lock_timeout_ms"] = 1000 * LOCK_SECONDS
                 # Every poll passes a gate in this process, where it competes with the load.
                 agent.options["outbox_poll_ms"] = 250 if os.getenv("OUTBOX_BROKERS") else 50
+        for server in bed.servers if RELEASED else ():
+            server.program = Path(RELEASED) / server.program.name
         self.subscriptions = subscribe(bed) if os.getenv("OUTBOX_BROKERS") else []
         self.enterContext(bed).install()
         bed.wait_for_agents(*databases, *map(service_of, databases))
@@ -69,6 +74,8 @@ class Campaign(unittest.TestCase):
         began = time.monotonic()
         faults = draw_faults(random.Random(SEED), self.bed, self.subscriptions,
                              max(1, MESSAGES // _MESSAGES_PER_ROUND))
+        if RELEASED:
+            faults[len(faults) // 2:len(faults) // 2] = upgrade_steps(self.bed, Path(RELEASED))
         with Load(self.bed, ["events", *(one.name for one in self.subscriptions)], SEED) as load:
             for number, fault in enumerate(faults, 1):
                 early = fault.kind == "switchover"  # Its replica must not have much to replay.

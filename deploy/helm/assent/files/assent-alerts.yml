@@ -155,6 +155,14 @@ groups:
           summary: "An agent reports a problem with {{ $labels.subject }}; assentctl status gives the reason."
           runbook_url: docs/operations/runbook.md#a-database-is-not-served
 
+      - alert: AssentResourceFailing
+        expr: max by (cluster, subject) (max_over_time(assent_health_findings{code="resource_failing"}[1m])) > 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "Every recent transaction on {{ $labels.subject }} has aborted."
+          runbook_url: docs/operations/runbook.md#a-database-is-not-served
+
       - alert: AssentBranchUndecided
         expr: max by (cluster, subject) (max_over_time(assent_health_findings{code="branch_undecided"}[1m])) > 0
         for: 4m
