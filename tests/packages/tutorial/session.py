@@ -1,7 +1,7 @@
 """The unprivileged processes and the bash session of the tutorial's reader."""
 import subprocess
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from pathlib import Path
 
 AS_NOBODY = ["setpriv", "--reuid=nobody", "--regid=nogroup", "--clear-groups"]
@@ -19,8 +19,8 @@ def wait_until(condition: Callable[[], bool], description: str) -> None:
 class Shell:
     """Keeps variables and background jobs between blocks. Any failed command ends it."""
 
-    def __init__(self, directory: Path) -> None:
-        self.process = subprocess.Popen([*AS_NOBODY, "bash", "-e"], cwd=directory, text=True,
+    def __init__(self, directory: Path, launcher: Sequence[str] = AS_NOBODY) -> None:
+        self.process = subprocess.Popen([*launcher, "bash", "-e"], cwd=directory, text=True,
                                         stdin=subprocess.PIPE, stdout=subprocess.PIPE)
 
     def run(self, commands: str) -> str:
