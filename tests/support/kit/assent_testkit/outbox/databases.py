@@ -17,6 +17,7 @@ from assent_testkit.databases.server import Server
 from assent_testkit.outbox.gate import Gate
 from assent_testkit.ports import HOST
 from assent_testkit.timeouts import HANG_TIMEOUT
+from assent_testkit.waiting import wait_until
 
 T = TypeVar("T")
 PG, MY = BOTH = ("bank_pg", "bank_my")
@@ -148,6 +149,13 @@ class Database:
         """The procedure of docs/guides/databases.md, to a new replica."""
         old = self.server
         new = type(old)(self._cleanup, old)
+
+        def has_tables() -> bool:  # It replays the DROP DATABASE of `reset` first.
+            with suppress(*DRIVER_ERRORS):
+                return bool(new.run("SELECT COUNT(*) FROM journal"))
+            return False
+
+        wait_until("the replica has the tables", has_tables)
         old.demote()
         time.sleep(1)  # The procedure asks for one second.
         new.promote(old)
