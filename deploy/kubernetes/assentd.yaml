@@ -88,7 +88,7 @@ spec:
             exec:
               command: [curl, --silent, --show-error, --fail, --max-time, "3",
                         --cacert, /etc/assent/tls/ca.crt, --cert, /etc/assent/tls/tls.crt,
-                        --key, /etc/assent/tls/tls.key, "https://127.0.0.1:7402/readyz"]
+                        --key, /etc/assent/tls/tls.key, "https://127.0.0.1:7402/healthz"]
             timeoutSeconds: 4
             periodSeconds: 5
             failureThreshold: 2
@@ -98,7 +98,7 @@ spec:
             exec:
               command: [curl, --silent, --show-error, --output, /dev/null, --max-time, "3",
                         --cacert, /etc/assent/tls/ca.crt, --cert, /etc/assent/tls/tls.crt,
-                        --key, /etc/assent/tls/tls.key, "https://127.0.0.1:7402/readyz"]
+                        --key, /etc/assent/tls/tls.key, "https://127.0.0.1:7402/healthz"]
             timeoutSeconds: 4
             initialDelaySeconds: 5
             periodSeconds: 10

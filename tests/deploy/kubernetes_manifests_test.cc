@@ -198,7 +198,7 @@ TEST_F(KubernetesTest, ProbesAndHooksSpeakToThePodsOwnPorts) {
                                      environment.at("ASSENT_TLS_CERT_FILE"),
                                      environment.at("ASSENT_TLS_KEY_FILE")}));
     EXPECT_EQ(words.back(),
-              "https://127.0.0.1:" + PortOf(environment.at("ASSENT_HTTP_LISTEN")) + "/readyz");
+              "https://127.0.0.1:" + PortOf(environment.at("ASSENT_HTTP_LISTEN")) + "/healthz");
   }
   const auto stop =
       test_support::WordsOf(container.at("lifecycle").at("preStop").at("exec"), "command");

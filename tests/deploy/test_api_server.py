@@ -85,6 +85,7 @@ class ApiServerTest(SandboxTest):
             settings = f"--set '{engine},image.tag=same'"
             self.sh(f"helm install assent {old} -n assent -f old.yaml {settings}")
             uids, generations = self.get(workloads, "uid"), self.get(workloads, "generation")
+            generations["orders-agent"] += 1  # Its readiness probe has changed.
             for values in ("--reuse-values", f"-f old.yaml {settings}"):
                 self.sh(f"helm upgrade {RELEASE} {values}")
                 self.assertEqual(self.get(workloads, "generation"), generations, "pods restart")
@@ -104,7 +105,9 @@ class ApiServerTest(SandboxTest):
                 kubectl apply -k {folder}
                 kubectl -n shop apply -f {folder}/agent/orders.yaml""")
             generations.append(self.get("deployments,statefulsets,jobs", "generation"))
-            self.assertEqual(generations[0], generations[-1], "the same image must restart no pod")
+            changed = {"orders-agent": 2} if folder.startswith("./") else {}  # Its probe.
+            self.assertEqual(generations[0] | changed, generations[-1],
+                             "the same image must restart no other pod")
 
     def adopt_manifests(self) -> None:
         before = self.get("deployments,statefulsets", "uid")

@@ -59,14 +59,14 @@ class ChartTest(unittest.TestCase):
             text = re.sub(r"assentd-policy-\w{8}", "assentd-policy", json.dumps(objects))
             objects = json.loads(text)
             objects.get("ConfigMap/assentd-raft", {"data": {}})["data"].pop("node", None)
+            del objects["StatefulSet/orders-agent"]["spec"]["template"]["spec"]["containers"][0][
+                "readinessProbe"]["exec"]
             return objects
 
         with tempfile.TemporaryDirectory() as folder:
             old = released_chart(Path(folder))
             for settings in (["engine=raft"], ETCD, optional, optional + ETCD):
-                expected = comparable(old, settings)
-                expected["Service/orders-agent"]["spec"]["publishNotReadyAddresses"] = True
-                self.assertEqual(comparable(CHART, settings), expected)
+                self.assertEqual(comparable(CHART, settings), comparable(old, settings))
 
     def test_callers_get_certificates_in_their_namespaces(self) -> None:
         clients = ["batch", *({"name": "shop", "namespace": name} for name in ("shop", "no"))]

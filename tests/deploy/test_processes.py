@@ -78,9 +78,10 @@ class ProcessTest(InstallationTest):
         self.host("stock-db")  # No server listens there.
         self.install(*MANUAL, values=values)
         self.bootstrap_raft()
-        self.assertTrue(self.objects["Service/orders-agent"]["spec"]["publishNotReadyAddresses"])
         self.resolve(self.agent.host, "orders-agent.shop.svc")
         retry(lambda: insert_at_agent(self.client, "orders-agent.shop.svc", "orders_pg"))
         expect_rows(self.postgres, "orders", 1)
-        with self.assertRaisesRegex(Failed, "503"):
-            self.agent.host.run(*self.agent.main["readinessProbe"]["exec"]["command"])
+        *shell, script = self.agent.main["readinessProbe"]["exec"]["command"]
+        self.agent.host.run(*shell, script)
+        with self.assertRaisesRegex(Failed, "503"):  # As with an image of 0.4.0.
+            self.agent.host.run(*shell, script.replace("readyz", "missing"))

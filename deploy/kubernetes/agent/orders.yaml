@@ -38,8 +38,6 @@ metadata:
     app.kubernetes.io/name: orders-agent
     app.kubernetes.io/part-of: assent
 spec:
-  # The agent is not ready while any of its databases is down, but it still serves the others.
-  publishNotReadyAddresses: true
   selector:
     app.kubernetes.io/name: orders-agent
   # Assent terminates TLS itself. With appProtocol grpc, a service mesh would expect plaintext.
@@ -95,11 +93,15 @@ spec:
             - {name: pages, containerPort: 7412}
           # Ready when the agent is registered with the leader, even if a database is down.
           readinessProbe:
-            # The kubelet's HTTP probes have no client certificate, so curl presents the pod's.
+            # The kubelet's HTTP probes have no client certificate. An image of 0.4.0 has only /healthz.
             exec:
-              command: [curl, --silent, --show-error, --fail, --max-time, "3",
-                        --cacert, /etc/assent/tls/ca.crt, --cert, /etc/assent/tls/tls.crt,
-                        --key, /etc/assent/tls/tls.key, "https://127.0.0.1:7412/readyz"]
+              command:
+                - sh
+                - -c
+                - >-
+                  for page in readyz healthz; do curl --silent --show-error --fail --max-time 3
+                  --cacert /etc/assent/tls/ca.crt --cert /etc/assent/tls/tls.crt
+                  --key /etc/assent/tls/tls.key https://127.0.0.1:7412/$page && exit; done
             timeoutSeconds: 4
             periodSeconds: 5
           resources:

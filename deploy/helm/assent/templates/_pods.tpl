@@ -99,7 +99,7 @@ template:
 exec:
   command: [curl, --silent, --show-error, {{ last . }}, --max-time, "3",
             --cacert, /etc/assent/tls/ca.crt, --cert, /etc/assent/tls/tls.crt,
-            --key, /etc/assent/tls/tls.key, "https://127.0.0.1:{{ first . }}/readyz"]
+            --key, /etc/assent/tls/tls.key, "https://127.0.0.1:{{ first . }}/healthz"]
 timeoutSeconds: 4
 {{- end }}
 

@@ -5,10 +5,6 @@ kind: Service
 metadata:
   {{- include "assent.metadata" (slice . 0 3) | nindent 2 }}
 spec:
-  {{- if ne (index . 1) "assentd" }}
-  # The agent is not ready while any of its databases is down, but it still serves the others.
-  publishNotReadyAddresses: true
-  {{- end }}
   selector:
     app.kubernetes.io/name: {{ index . 1 }}
   # Assent terminates TLS itself. With appProtocol grpc, a service mesh would expect plaintext.

@@ -41,7 +41,16 @@ spec:
             - {name: pages, containerPort: 7412}
           # Ready when the agent is registered with the leader, even if a database is down.
           readinessProbe:
-            {{- include "assent.probe" (list 7412 "--fail") | nindent 12 }}
+            # The kubelet's HTTP probes have no client certificate. An image of 0.4.0 has only /healthz.
+            exec:
+              command:
+                - sh
+                - -c
+                - >-
+                  for page in readyz healthz; do curl --silent --show-error --fail --max-time 3
+                  --cacert /etc/assent/tls/ca.crt --cert /etc/assent/tls/tls.crt
+                  --key /etc/assent/tls/tls.key https://127.0.0.1:7412/$page && exit; done
+            timeoutSeconds: 4
             periodSeconds: 5
           resources:
             {{- $agent.resources | default $resources | toYaml | nindent 12 }}
