@@ -1,5 +1,6 @@
 """Importing this module extends the package's fixed timeouts for single calls, which a busy machine
 may exceed. `Patience` still limits how long a call is retried."""
+import functools
 from typing import Any
 from unittest import mock
 
@@ -13,6 +14,7 @@ PATIENCE = assent.Patience(one_try=HANG_TIMEOUT, begin=HANG_TIMEOUT, work=HANG_T
 _channel_options = channels._options
 
 
+@functools.wraps(_channel_options)
 def _with_long_keepalive(*arguments: Any) -> Any:
     return [(key, 1000 * HANG_TIMEOUT if key.endswith("_timeout_ms") else value)
             for key, value in _channel_options(*arguments)]

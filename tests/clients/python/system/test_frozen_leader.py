@@ -1,7 +1,10 @@
 """Newer versions of gRPC wait a minute for a ping unless they are configured otherwise."""
+import inspect
 from dataclasses import replace
+from unittest import mock
 
 import assent
+from assent._transport import channels
 from assent_testkit.clients import PATIENCE
 from entries import EntriesTest, insert
 from settled import wait_until_settled
@@ -9,6 +12,9 @@ from settled import wait_until_settled
 
 class FrozenLeader(EntriesTest):
     def test_slow_begin_moves_to_the_next_leader(self) -> None:
+        # Other tests import the module `timeouts`, which extends the timeout of pings.
+        self.enterContext(
+            mock.patch.object(channels, "_options", inspect.unwrap(channels._options)))
         client = self.enterContext(assent.Client(
             self.cluster.coordinators, agents=self.cluster.agents,
             patience=replace(PATIENCE, one_try=PATIENCE.begin)))
