@@ -28,7 +28,7 @@ Lanes::Sealed Lanes::Load(std::vector<Message> rows, MonotonicTime now) {
     }
     const auto [entry, is_new] = lanes_.try_emplace(NameOf(row));
     Lane& lane = entry->second;
-    ASSENT_CHECK(is_new || lane.load == loads_);
+    if (!is_new && lane.load != loads_) continue;
     lane.rows.push_back(std::move(row));
     if (!is_new) continue;
     lane.load = loads_;

@@ -27,7 +27,7 @@ class Lanes {
     bool any = false;
     std::vector<Message> heads;  // Those that are the first of their lanes.
   };
-  // `rows` are of lanes that this object does not have.
+  // It ignores the rows of lanes that it already has.
   Sealed Load(std::vector<Message> rows, MonotonicTime now);
 
   size_t ready(Attempt attempt) const { return ready_[static_cast<size_t>(attempt)].size(); }

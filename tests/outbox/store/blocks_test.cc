@@ -60,6 +60,15 @@ TEST_P(Outbox, ABlockHidesItsLaneUntilItExpires) {
   }
 }
 
+TEST_P(Outbox, AnEmptyKeyCanBeBusyAndParked) {
+  for (const char* key : {"", " "}) app_->Send(key, "p");
+  EXPECT_EQ(Must(store_->Read("events", {9, 9, {""}})).rows.at(0).key, " ");
+  AddBlocks("events", {BlockOf(Read().at(0), {})});
+  Read();
+  Deliver(Read());
+  EXPECT_EQ(app_->Run("SELECT COUNT(*) FROM #outbox"), "0");
+}
+
 TEST_P(Outbox, ParkedRowsKeepTheirAgeAndTheirLargePayloads) {
   const std::string large(100'000, 'p');
   for (int i = 0; i < 2; ++i) app_->Send("k", large);
