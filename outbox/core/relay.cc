@@ -223,7 +223,7 @@ void Relay::Fail(const Message& message, const Receipt& receipt, MonotonicTime n
                   .response = receipt.response});
 }
 
-void Relay::RetryNow() {
+void Relay::EndBackoff() {
   for (Breaker& breaker : breakers_) breaker.Reset();
   paused_until_ = database_at_ = {};
   oldest_load_ = lanes_.Forget(kNever);  // The operator may have paused or discarded them.

@@ -50,8 +50,8 @@ class Relay {
   void OnExchangeFailed(MonotonicTime now);
   // Rows may have become deliverable.
   void Wake() { woken_ = true; }
-  // Also ends the backoff of a destination that was down.
-  void RetryNow();
+  // An operator has acted, so the destination may work again.
+  void EndBackoff();
 
   // For a shutdown: the results that no exchange has taken.
   const Settlement& unsettled() const { return unsettled_; }

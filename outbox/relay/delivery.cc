@@ -61,7 +61,7 @@ void Delivery::Stop() {
 void Delivery::Run() {
   std::thread database([this] { RunExchanges(); });
   while (!stopped_) {
-    if (retries_now_.exchange(false)) relay_.RetryNow();
+    if (retries_now_.exchange(false)) relay_.EndBackoff();
     if (woken_.exchange(false)) relay_.Wake();
     for (Exchanged& exchanged : exchanged_.TakeAll()) Take(exchanged);
     const MonotonicTime hasten_at = HastenCancels();

@@ -16,4 +16,4 @@ add_library(assent_outbox_store STATIC
   lane_reader.cc message_changes.cc message_columns.cc message_queries.cc mysql_dialect.cc postgres_dialect.cc sql_runner.cc store.cc)
 add_library(assent::outbox_store ALIAS assent_outbox_store)
 target_link_libraries(assent_outbox_store PUBLIC assent::adapters_common assent::outbox_schema
-                      PRIVATE absl::strings assent::warnings)
+                      PRIVATE assent::warnings)

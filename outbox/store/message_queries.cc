@@ -1,7 +1,5 @@
 #include "outbox/store/message_queries.h"
 
-#include <absl/strings/escaping.h>
-
 #include <algorithm>
 #include <charconv>
 #include <iterator>
@@ -23,6 +21,15 @@ Milliseconds AgeOf(const adapters::Value& value) {
   return Milliseconds(std::max<int64_t>(IntegerOf(value), 0));
 }
 
+std::string BytesOfHex(std::string_view hex) {
+  std::string bytes;
+  for (unsigned char byte = 0; hex.size() >= 2; hex.remove_prefix(2)) {
+    std::from_chars(hex.data(), hex.data() + 2, byte, 16);
+    bytes += static_cast<char>(byte);
+  }
+  return bytes;
+}
+
 Listed TakeListed(Values& row, bool payloads) {
   Listed listed{.message = TakeMessage(row),
                 .payload_bytes = IntegerOf(row[kPayloadBytesField]),
@@ -35,7 +42,7 @@ Listed TakeListed(Values& row, bool payloads) {
     if (name != kDeadHeader) return !payloads;
     listed.dead = true;
     std::from_chars(value.data(), value.data() + value.size(), message.failures);
-    stored = absl::HexStringToBytes(value.substr(value.find(' ') + 1));
+    stored = BytesOfHex(value.substr(value.find(' ') + 1));
     return true;
   });
   Block block = ReasonAndResponseOf(stored);

@@ -104,16 +104,13 @@ TEST_F(KafkaMockTest, AFailingRouteDelaysNoOtherMessage) {
   settings_.routes = {"orders.*"};
   rd_kafka_mock_topic_create(cluster_, "orders.leaderless", 1, 1);
   rd_kafka_mock_partition_set_leader(cluster_, "orders.leaderless", 0, -1);
-  rd_kafka_mock_topic_set_error(cluster_, "orders.secret",
-                                RD_KAFKA_RESP_ERR_TOPIC_AUTHORIZATION_FAILED);
   const Message hanging{.row = {9, "hanging"}, .key = "k", .route = "orders.leaderless"};
   const auto kafka = MakeValid(settings_);
   kafka->Start(hanging);
-  std::vector<Message> batch = SampleBatch(4);
+  std::vector<Message> batch = SampleBatch(3);
   batch[1].route = "orders";
-  batch[2].route = "orders.secret";
-  batch[3].route = "payments";
-  EXPECT_EQ(SendBatch(*kafka, batch).kinds, "DDRR");
+  batch[2].route = "payments";
+  EXPECT_EQ(SendBatch(*kafka, batch).kinds, "DDR");
   EXPECT_EQ(StoredRecords(), 2);
 }
 

@@ -100,6 +100,17 @@ TEST_F(RealKafkaTest, AnUnknownTopicIsUnavailableUntilItIsCreated) {
   EXPECT_EQ(Read().size(), 1u);
 }
 
+TEST_F(RealKafkaTest, AnUnknownTopicOfARouteRejectsOnlyItsMessage) {
+  CreateTopic(1);
+  settings_.timeout = 20s;
+  settings_.routes = {"missing"};
+  std::vector<Message> batch = SampleBatch(3);
+  batch[1].route = "missing";
+  const Sent sent = SendBatch(*MakeValid(settings_), batch);
+  EXPECT_EQ(sent.kinds, "DRD");
+  EXPECT_THAT(sent.receipts[1].detail, HasSubstr("topic missing"));
+}
+
 TEST_F(RealKafkaTest, AFrozenBrokerTimesOut) {
   CreateTopic(1);
   settings_.timeout = 2s;

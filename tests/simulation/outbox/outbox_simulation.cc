@@ -198,7 +198,7 @@ void OutboxSimulation::Tell(size_t relay, int after_ms, std::function<void(outbo
 }
 
 void OutboxSimulation::Work(size_t relay) {
-  if (Fault(2)) Chance(90) ? relays_[relay]->Wake() : relays_[relay]->RetryNow();
+  if (Fault(2)) Chance(90) ? relays_[relay]->Wake() : relays_[relay]->EndBackoff();
   const outbox::Relay::Work work = relays_[relay]->Next(now_);
   if (trace_) {
     std::cout << std::chrono::duration_cast<Milliseconds>(now_.time_since_epoch()).count()
