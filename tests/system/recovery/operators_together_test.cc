@@ -136,11 +136,11 @@ TEST_F(OperatorsTogether, NobodyIsRemovedWhomTheMajorityNeeds) {
   others[0]->Kill9();
   ASSERT_TRUE(WaitUntil([&] {
     const json told = json::parse(Ctl({"member", "list", "--json"}).output, nullptr, false);
-    // It alone, since a node that does not lead calls everybody unreachable.
+    // Only the leader knows which members are reachable; a follower reports null.
     return told.contains("members") &&
            std::all_of(told["members"].begin(), told["members"].end(), [&](const json& member) {
              const bool dead = member["peer_address"] == others[0]->peer_endpoint();
-             return member["reachable"].get<bool>() != dead;
+             return member["reachable"] == !dead;
            });
   })) << "the others don't miss it";
   const CtlAnswer answer = Ctl({"member", "remove", std::to_string(others[1]->node_id())});
