@@ -56,9 +56,9 @@ Result<CommitRows> ReadCommitRows(Connection& connection, const std::string& xid
 
 // The age allows for the time from PREPARE to the decision, and for the marks of other groups.
 void DeleteOldCommitRows(Connection& connection) {
-  (void)connection.Run(
-      Concat({kHistorySettings, "SET LOCAL synchronous_commit = off; DELETE FROM ", kPostgresCommitTable,
-              " WHERE written NOT BETWEEN now() - interval '30 s' AND now() + interval '30 s'"}));
+  (void)connection.Run(Concat(
+      {kHistorySettings, "SET LOCAL synchronous_commit = off; DELETE FROM ", kPostgresCommitTable,
+       " WHERE written NOT BETWEEN now() - interval '30 s' AND now() + interval '30 s'"}));
 }
 
 }  // namespace assent::adapters::postgres

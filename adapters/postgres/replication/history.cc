@@ -75,7 +75,7 @@ Result<history::Report> HistoryCheck::Run(const history::Query& query, const Ser
   connection_.ForgetReports();
   const auto written =
       connection_.Run(kHistorySettings + WriteMarkSql(kPostgresMarkTable, MarkKey(resource_, query),
-                                                   *report.row, *query.write));
+                                                      *report.row, *query.write));
   // The coordinators must not log a mark that the synchronous standby may lack: after a lossless
   // failover, the new primary must have every logged mark.
   if (connection_.reports().unreplicated)
