@@ -9,6 +9,7 @@ const messages_js_1 = require("../generated/messages.js");
 const errors_js_1 = require("../values/errors.js");
 const patch_js_1 = require("../values/patch.js");
 const time_js_1 = require("../values/time.js");
+const timers_js_1 = require("../values/timers.js");
 const route_js_1 = require("./direct/route.js");
 const grpc_credentials_js_1 = require("./grpc-credentials.js");
 const MESSAGE_BYTES_MAX = 16 << 20; // Results are at most 4 MiB, plus their wrapping.
@@ -40,6 +41,11 @@ function usesProxy(endpoint) {
     return Boolean(grpc_proxy || https_proxy || http_proxy) && !isLoopback(endpoint) && !endpoint.startsWith('unix:');
 }
 const isPending = (state) => state === grpc_js_1.connectivityState.IDLE || state === grpc_js_1.connectivityState.CONNECTING;
+/** Promises can settle inside the callback of node:http2 for a closed stream. A reset from there never returns if that
+ * stream's half-close is still queued, as it can be with grpc-js 1.13. So the call is cancelled outside the callback. */
+function cancelSoon(call) {
+    (0, timers_js_1.setImmediate)(() => { call.cancel(); });
+}
 class Channel {
     endpoint;
     #client;
@@ -69,7 +75,7 @@ class Channel {
             if (signal?.aborted)
                 throw new time_js_1.Interrupted(signal.reason);
             const interrupt = () => {
-                call.cancel();
+                cancelSoon(call);
                 reject(new time_js_1.Interrupted(signal?.reason));
             };
             const done = (error, reply) => {
@@ -98,7 +104,7 @@ class Channel {
         if (signal?.aborted)
             throw new time_js_1.Interrupted(signal.reason);
         const call = this.#client.makeServerStreamRequest(method.path, (bytes) => bytes, (bytes) => method.reply.decode(bytes), request, new grpc_js_1.Metadata(), { deadline: Date.now() + timeoutMs });
-        const interrupt = () => { call.cancel(); };
+        const interrupt = () => { cancelSoon(call); };
         signal?.addEventListener('abort', interrupt);
         try {
             for await (const part of call)
@@ -109,7 +115,7 @@ class Channel {
         }
         finally {
             signal?.removeEventListener('abort', interrupt);
-            call.cancel();
+            cancelSoon(call);
         }
     }
     /** Dials if need be. False: after `patienceMs` it is still being dialled, which goes on. True: it is

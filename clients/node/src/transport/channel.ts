@@ -5,6 +5,7 @@ import {invalid} from '../values/errors.js';
 import {ignore} from '../values/patch.js';
 import type {Signal} from '../values/signal.js';
 import {Interrupted} from '../values/time.js';
+import {setImmediate} from '../values/timers.js';
 import type {Draft, Method} from '../wire/codec.js';
 import {DirectRoute} from './direct/route.js';
 import {channelSecurity} from './grpc-credentials.js';
@@ -52,6 +53,12 @@ function usesProxy(endpoint: string): boolean {
 const isPending = (state: connectivityState): boolean =>
   state === connectivityState.IDLE || state === connectivityState.CONNECTING;
 
+/** Promises can settle inside the callback of node:http2 for a closed stream. A reset from there never returns if that
+ * stream's half-close is still queued, as it can be with grpc-js 1.13. So the call is cancelled outside the callback. */
+function cancelSoon(call: {cancel(): void}): void {
+  setImmediate(() => { call.cancel(); });
+}
+
 export class Channel {
   readonly #client: Client;
   readonly #direct: DirectRoute | undefined;
@@ -84,7 +91,7 @@ export class Channel {
     return new Promise((resolve, reject) => {
       if (signal?.aborted) throw new Interrupted(signal.reason);
       const interrupt = (): void => {
-        call.cancel();
+        cancelSoon(call);
         reject(new Interrupted(signal?.reason));
       };
       const done = (error: ServiceError | null, reply?: Reply): void => {
@@ -116,7 +123,7 @@ export class Channel {
     const call = this.#client.makeServerStreamRequest(
       method.path, (bytes: Buffer) => bytes, (bytes) => method.reply.decode(bytes), request,
       new Metadata(), {deadline: Date.now() + timeoutMs});
-    const interrupt = (): void => { call.cancel(); };
+    const interrupt = (): void => { cancelSoon(call); };
     signal?.addEventListener('abort', interrupt);
     try {
       for await (const part of call) yield part as Reply;
@@ -124,7 +131,7 @@ export class Channel {
       throw signal?.aborted ? new Interrupted(signal.reason) : error;
     } finally {
       signal?.removeEventListener('abort', interrupt);
-      call.cancel();
+      cancelSoon(call);
     }
   }
 
