@@ -42,7 +42,7 @@ function usesProxy(endpoint) {
 }
 const isPending = (state) => state === grpc_js_1.connectivityState.IDLE || state === grpc_js_1.connectivityState.CONNECTING;
 /** Promises can settle inside the callback of node:http2 for a closed stream. A reset from there never returns if that
- * stream's half-close is still queued, as it can be with grpc-js 1.13. So the call is cancelled outside the callback. */
+ * stream's half-close is still queued, as it can be with grpc-js 1.13. So the cancellation waits for the next turn. */
 function cancelSoon(call) {
     (0, timers_js_1.setImmediate)(() => { call.cancel(); });
 }

@@ -54,7 +54,7 @@ const isPending = (state: connectivityState): boolean =>
   state === connectivityState.IDLE || state === connectivityState.CONNECTING;
 
 /** Promises can settle inside the callback of node:http2 for a closed stream. A reset from there never returns if that
- * stream's half-close is still queued, as it can be with grpc-js 1.13. So the call is cancelled outside the callback. */
+ * stream's half-close is still queued, as it can be with grpc-js 1.13. So the cancellation waits for the next turn. */
 function cancelSoon(call: {cancel(): void}): void {
   setImmediate(() => { call.cancel(); });
 }
