@@ -1,6 +1,6 @@
 # Assent: a distributed transaction coordinator. One target per module; the modules are listed in
 # docs/architecture.md. CONTRIBUTING.md explains how to build and test.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(assent VERSION 0.5.0 LANGUAGES CXX)  # After a change, run tools/version --write.
 
 option(ASSENT_CLIENT_ONLY "Build libassent alone, without what only servers and tests need" OFF)
@@ -11,9 +11,10 @@ if(ASSENT_CLIENT_ONLY OR NOT PROJECT_IS_TOP_LEVEL)
   return()
 endif()
 
-set(CMAKE_CXX_STANDARD 20)
+set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/bin)
 
@@ -51,6 +52,7 @@ endif()
 add_link_options(LINKER:--as-needed)
 
 list(APPEND CMAKE_MODULE_PATH ${PROJECT_SOURCE_DIR}/cmake)
+include(AssentToolchain)
 include(AssentDependencies)
 include(AssentWarnings)
 include(AssentTargets)

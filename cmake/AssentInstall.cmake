@@ -9,7 +9,18 @@ if(ASSENT_FAILPOINTS)
   return()
 endif()
 
-add_custom_target(shipped DEPENDS libassent)
+# The programs need the compiler's libraries, which may be newer than the system's. Each package has a copy.
+file(MAKE_DIRECTORY ${PROJECT_BINARY_DIR}/shipped)
+set(runtime)
+foreach(library IN LISTS ASSENT_GCC_RUNTIME)
+  cmake_path(GET library FILENAME name)
+  list(APPEND runtime ${PROJECT_BINARY_DIR}/shipped/${name})
+  add_custom_command(OUTPUT ${PROJECT_BINARY_DIR}/shipped/${name} DEPENDS ${library} VERBATIM
+    COMMAND ${CMAKE_STRIP} --strip-unneeded -o ${PROJECT_BINARY_DIR}/shipped/${name} ${library})
+endforeach()
+configure_file(deploy/debian/gcc-runtime.txt.in shipped/gcc-runtime.txt @ONLY)
+
+add_custom_target(shipped ALL DEPENDS libassent ${runtime})
 
 # assent_install_program(TARGET COMPONENT SECTION): with its manual page and what bash completes, both
 # as the program itself describes its options.
@@ -20,14 +31,17 @@ function(assent_install_program target component section)
   endif()
   set(page ${PROJECT_BINARY_DIR}/shipped/${name}.${section})
   set(completion ${PROJECT_BINARY_DIR}/shipped/${name})
-  file(MAKE_DIRECTORY ${PROJECT_BINARY_DIR}/shipped)
   add_custom_command(OUTPUT ${page}.gz ${completion} DEPENDS ${target} VERBATIM
     COMMAND ${target} --man-page > ${page}
     COMMAND gzip -9nf ${page}
     COMMAND ${target} --bash-completion > ${completion})
   add_custom_target(${target}_manual ALL DEPENDS ${page}.gz ${completion})
   add_dependencies(shipped ${target}_manual)
+  set_property(TARGET ${target} APPEND PROPERTY INSTALL_RPATH $ORIGIN/../lib/${component})
   install(TARGETS ${target} RUNTIME COMPONENT ${component})
+  install(FILES ${runtime} DESTINATION lib/${component} COMPONENT ${component})
+  install(FILES ${PROJECT_BINARY_DIR}/shipped/gcc-runtime.txt DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/${component}
+          COMPONENT ${component})
   install(FILES ${page}.gz DESTINATION ${CMAKE_INSTALL_MANDIR}/man${section} COMPONENT ${component})
   install(FILES ${completion} DESTINATION ${CMAKE_INSTALL_DATADIR}/bash-completion/completions COMPONENT ${component})
 endfunction()

@@ -70,10 +70,11 @@ if(ASSENT_CLIENT_ONLY)
   join_sources_of(libassent ${CMAKE_CURRENT_SOURCE_DIR})
 endif()
 target_sources(libassent PRIVATE ${generated})
-set_target_properties(libassent PROPERTIES OUTPUT_NAME assent EXPORT_NAME client CXX_EXTENSIONS OFF
+set_target_properties(libassent PROPERTIES OUTPUT_NAME assent EXPORT_NAME client
+  CXX_STANDARD 23 CXX_EXTENSIONS OFF CXX_SCAN_FOR_MODULES OFF
   POSITION_INDEPENDENT_CODE ON  # It may become part of a shared library.
   EXPORT_COMPILE_COMMANDS ${ASSENT_CLIENT_ONLY})  # Elsewhere linters know the sources by their rooms.
-target_compile_features(libassent PUBLIC cxx_std_20)
+target_compile_features(libassent PUBLIC cxx_std_20)  # Existing programs compile the headers as C++20.
 target_include_directories(libassent
   PUBLIC $<BUILD_INTERFACE:${include_dir}> $<INSTALL_INTERFACE:include/assent>
   PRIVATE ${PROJECT_SOURCE_DIR} ${CMAKE_CURRENT_BINARY_DIR})

@@ -114,8 +114,10 @@ class Archive(unittest.TestCase):
         documents = self.home / self.name / "share/doc/assent"
         bundled = (documents / "BUNDLED").read_text()
         packages = set(re.findall(r"^(\S+): \S+=\S+$", bundled, re.M))
-        self.assertLess({"libpq5", "libmariadb3", "libstdc++6", "nlohmann-json3-dev"}, packages)
-        self.assertEqual({file.stem for file in documents.glob("licenses/*.txt")}, packages)
+        self.assertLess({"libpq5", "libmariadb3", "nlohmann-json3-dev"}, packages)
+        self.assertEqual({file.stem for file in documents.glob("licenses/*.txt")},
+                         packages | {"gcc-runtime"})
+        self.assertRegex(bundled, r"libstdc\+\+\.so\.6 .* GCC \d+\.")
 
     @unittest.skipUnless("bookworm" in Path("/etc/os-release").read_text(), "not Debian 12")
     def test_the_manual_names_the_oldest_glibc(self) -> None:

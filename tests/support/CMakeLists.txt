@@ -12,7 +12,7 @@ target_link_libraries(assent_test_support
   PUBLIC assent::base
   PRIVATE assent::certs PkgConfig::LIBPQXX PkgConfig::LIBMARIADB assent_test_paths assent::warnings)
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_FLAGS MATCHES "-O2")
-  # There g++ 12 takes the maps of DeploymentOptions, given in braces, for uninitialized.
+  # There g++ takes the maps of DeploymentOptions, given in braces, for uninitialized.
   target_compile_options(assent_test_support INTERFACE -Wno-maybe-uninitialized)
 endif()
 # Reads what servers expose; tests alone pay for an HTTP client.

@@ -79,7 +79,7 @@ class FindPackage(unittest.TestCase):
         for number, request in enumerate(accepted + refused):
             with self.subTest(request):
                 (work / "CMakeLists.txt").write_text(
-                    "cmake_minimum_required(VERSION 3.25)\nproject(shop NONE)\n"
+                    "cmake_minimum_required(VERSION 4.4)\nproject(shop NONE)\n"
                     f'find_package(assent {request} REQUIRED PATHS "{work}" NO_DEFAULT_PATH)\n')
                 result = run("cmake", "-GNinja", "-S", work, "-B", work / str(number))
                 self.assertEqual(result.returncode == 0, request in accepted, result.stderr)
