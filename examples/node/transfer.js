@@ -196,7 +196,7 @@ async function transfer({coordinator, holdMs, ...order}, options) {
   if (threePhase && begun.protocol !== 'PROTOCOL_THREE_PHASE') {
     throw new Error('--protocol is 3pc, but the coordinator is too old for it: upgrade it');
   }
-  let done = false;
+  let done;
   try {
     await all(branches.map((branch, i) => branch.begin(begun.branches[i], begun.remaining_ms)));
     done = await work(...branches, order);

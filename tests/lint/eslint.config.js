@@ -5,7 +5,7 @@ const globals = require('globals');
 module.exports = [
   js.configs.recommended,
   {
-    languageOptions: {ecmaVersion: 2020, sourceType: 'commonjs', globals: globals.node},
+    languageOptions: {sourceType: 'commonjs', globals: globals.node},
     rules: {
       'no-extra-semi': 'error', 'no-inner-declarations': 'error', 'no-mixed-spaces-and-tabs': 'error',
       'no-unused-vars': ['error', {caughtErrors: 'none'}],

@@ -32,7 +32,6 @@ var __importStar = (this && this.__importStar) || (function () {
         return result;
     };
 })();
-var _a;
 Object.defineProperty(exports, "__esModule", { value: true });
 exports.UnknownOutcomeError = exports.StatementError = exports.AtomicityViolatedError = exports.AssentError = exports.AbortedError = exports.outside = exports.nestAdapter = exports.decimal = exports.currentTransaction = exports.Client = exports.acknowledge = void 0;
 // What `import ... from 'assent'` gives.
@@ -48,5 +47,15 @@ const shared = (0, copies_js_1.shareAmongCopies)({
     Client: client_js_1.Client, errors, currentTransaction: transactions.currentTransaction, decimal: decimals.decimal,
     nestAdapter: nest.nestAdapter, outside: scope.outside, acknowledge: calls.acknowledge,
 });
-exports.acknowledge = shared.acknowledge, exports.Client = shared.Client, exports.currentTransaction = shared.currentTransaction, exports.decimal = shared.decimal, exports.nestAdapter = shared.nestAdapter, exports.outside = shared.outside;
-_a = shared.errors, exports.AbortedError = _a.AbortedError, exports.AssentError = _a.AssentError, exports.AtomicityViolatedError = _a.AtomicityViolatedError, exports.StatementError = _a.StatementError, exports.UnknownOutcomeError = _a.UnknownOutcomeError;
+// One by one, because TypeDoc omits functions from a destructuring declaration.
+exports.acknowledge = shared.acknowledge;
+exports.Client = shared.Client;
+exports.currentTransaction = shared.currentTransaction;
+exports.decimal = shared.decimal;
+exports.nestAdapter = shared.nestAdapter;
+exports.outside = shared.outside;
+exports.AbortedError = shared.errors.AbortedError;
+exports.AssentError = shared.errors.AssentError;
+exports.AtomicityViolatedError = shared.errors.AtomicityViolatedError;
+exports.StatementError = shared.errors.StatementError;
+exports.UnknownOutcomeError = shared.errors.UnknownOutcomeError;

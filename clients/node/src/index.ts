@@ -13,8 +13,18 @@ const shared = shareAmongCopies({
   nestAdapter: nest.nestAdapter, outside: scope.outside, acknowledge: calls.acknowledge,
 });
 
-export const {acknowledge, Client, currentTransaction, decimal, nestAdapter, outside} = shared;
-export const {AbortedError, AssentError, AtomicityViolatedError, StatementError, UnknownOutcomeError} = shared.errors;
+// One by one, because TypeDoc omits functions from a destructuring declaration.
+export const acknowledge = shared.acknowledge;
+export const Client = shared.Client;
+export const currentTransaction = shared.currentTransaction;
+export const decimal = shared.decimal;
+export const nestAdapter = shared.nestAdapter;
+export const outside = shared.outside;
+export const AbortedError = shared.errors.AbortedError;
+export const AssentError = shared.errors.AssentError;
+export const AtomicityViolatedError = shared.errors.AtomicityViolatedError;
+export const StatementError = shared.errors.StatementError;
+export const UnknownOutcomeError = shared.errors.UnknownOutcomeError;
 
 export type Client = OwnClient;
 export type AbortedError = errors.AbortedError;

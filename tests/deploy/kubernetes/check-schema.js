@@ -20,7 +20,8 @@ function complain(object, what) {
 
 function modelOf(object) {
   try {
-    return load(`kubernetes-models/${object.apiVersion}`)[object.kind];
+    // By its path, because the package exports its modules only to `import`.
+    return load(`./node_modules/kubernetes-models/${object.apiVersion}/index.js`)[object.kind];
   } catch (error) {
     return undefined;
   }
@@ -39,7 +40,7 @@ function checkValues(object) {
 // As a literal of the kind's type, in which a key that the type does not have is an error.
 function checkKeys(object) {
   if (modelOf(object) === undefined) return;
-  const file = path.join(folder, `check-${process.pid}.ts`);
+  const file = path.join(folder, `check-${process.pid}.mts`);
   fs.writeFileSync(
       file,
       `import { I${object.kind} } from 'kubernetes-models/${object.apiVersion}';\n` +
@@ -50,8 +51,8 @@ function checkKeys(object) {
       strict: true,
       skipLibCheck: true,
       types: [],
-      module: typescript.ModuleKind.Node16,
-      moduleResolution: typescript.ModuleResolutionKind.Node16,
+      module: typescript.ModuleKind.NodeNext,
+      moduleResolution: typescript.ModuleResolutionKind.NodeNext,
     });
     for (const found of typescript.getPreEmitDiagnostics(program)) {
       complain(object, typescript.flattenDiagnosticMessageText(found.messageText, ' '));

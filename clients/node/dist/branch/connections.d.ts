@@ -28,7 +28,7 @@ export type Lent<Source> = Source extends {
     getConnection(callback: (error: unknown, connection: infer Connection) => void): void;
 } ? Connection : Source;
 /** The connections that this client has closed and that no pool replaces. */
-export declare const closedConnections: WeakSet<object>;
+export declare const closedConnections: WeakSet<WeakKey>;
 export declare const alreadyInTransaction: (resource: string) => AssentError;
 /** A framework instance finds its transaction only through the scope of a function. */
 export declare const isFramework: (source: Connectable, pool: Pool | undefined) => boolean;

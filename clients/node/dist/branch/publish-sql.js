@@ -5,7 +5,6 @@ exports.publishOn = publishOn;
 exports.withRemedy = withRemedy;
 const driver_errors_js_1 = require("../drivers/driver-errors.js");
 const errors_js_1 = require("../values/errors.js");
-const patch_js_1 = require("../values/patch.js");
 const POSTGRES = 'SELECT public.assent_publish_message($1::text, $2::text, $3::bytea, $4::text, $5::text, $6::text, ' +
     '$7::text, $8::boolean)';
 const MYSQL = 'CALL assent_publish_message(?, ?, ?, ?, ?, ?, ?, ?)';
@@ -38,7 +37,7 @@ function publishOn(branch, message, submit) {
     const { held: { driver }, postgres } = branch;
     const statement = publishStatement(message, postgres);
     const { sql, parameters } = statement;
-    const { promise, resolve, reject: fail } = (0, patch_js_1.deferred)();
+    const { promise, resolve, reject: fail } = Promise.withResolvers();
     const succeed = () => { resolve(undefined); };
     submit({ sql, kind: 'write', succeed, fail, start: (done) => {
             (driver.runWith?.(sql, parameters) ?? driver.run(withLiterals(statement, postgres))).then(() => {

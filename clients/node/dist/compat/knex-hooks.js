@@ -56,7 +56,7 @@ class Link extends Promise {
 }
 /** One chain of callbacks on `executionPromise`. */
 class Hook {
-    awaited = (0, patch_js_1.deferred)();
+    awaited = Promise.withResolvers();
     #links = [];
     #afterEnd = false;
     link(promise) {

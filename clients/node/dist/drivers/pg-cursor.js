@@ -3,7 +3,6 @@ Object.defineProperty(exports, "__esModule", { value: true });
 exports.EarlyClose = void 0;
 // pg-cursor ignores close() until it is submitted, which the guard delays. It would then occupy the connection forever.
 const library_internals_js_1 = require("../values/library-internals.js");
-const patch_js_1 = require("../values/patch.js");
 class EarlyClose {
     #state = 'waiting';
     #reading = false;
@@ -29,7 +28,7 @@ class EarlyClose {
                 }
                 if (this.#state === 'dropped' || this.#state === 'open')
                     return original(...args);
-                const { promise, resolve, reject } = (0, patch_js_1.deferred)();
+                const { promise, resolve, reject } = Promise.withResolvers();
                 const settle = (error) => { if (error)
                     reject(error);
                 else

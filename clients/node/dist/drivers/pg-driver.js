@@ -63,7 +63,7 @@ function submit(client, recipient, send, [config, ...rest]) {
         recipient.submit(submittable(client, query, sql, send));
         return query;
     }
-    const { promise, resolve, reject } = (0, patch_js_1.deferred)();
+    const { promise, resolve, reject } = Promise.withResolvers();
     let reply = callback ? node_async_hooks_1.AsyncResource.bind(callback) :
         (error, result) => { if (error)
             reject(error);

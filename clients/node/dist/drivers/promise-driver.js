@@ -18,7 +18,7 @@ function intercept(connection, method, fixedSql) {
         const recipient = (0, borrower_js_1.recipientFor)(connection, sql);
         if (!recipient)
             return original(...args);
-        const { promise, resolve, reject } = (0, patch_js_1.deferred)();
+        const { promise, resolve, reject } = Promise.withResolvers();
         recipient.submit({
             sql,
             start: (done) => {

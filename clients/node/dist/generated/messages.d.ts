@@ -10,7 +10,7 @@ export interface StatusDetails {
     details: StatusDetailsAny[];
 }
 export declare const StatusDetails: Message<StatusDetails>;
-export declare const ReasonNames: readonly ["UNSPECIFIED", "NOT_LEADER", "FOREIGN_GTRID", "LIMIT", "BRANCH_LOST", "NOT_ACTIVE", "SEQUENCE_GAP", "UNKNOWN_RESOURCE", "KEY_IN_USE", "DATABASE", "LOCK_LOST"];
+export declare const ReasonNames: readonly ['UNSPECIFIED', 'NOT_LEADER', 'FOREIGN_GTRID', 'LIMIT', 'BRANCH_LOST', 'NOT_ACTIVE', 'SEQUENCE_GAP', 'UNKNOWN_RESOURCE', 'KEY_IN_USE', 'DATABASE', 'LOCK_LOST'];
 export type Reason = (typeof ReasonNames)[number];
 export interface ErrorDetail {
     reason: Reason;
@@ -25,7 +25,7 @@ export interface DirectError {
     details: Buffer;
 }
 export declare const DirectError: Message<DirectError>;
-export declare const FinisherNames: readonly ["UNSPECIFIED", "AGENT", "APP"];
+export declare const FinisherNames: readonly ['UNSPECIFIED', 'AGENT', 'APP'];
 export type Finisher = (typeof FinisherNames)[number];
 export interface AppHeld {
     connectionId: string;
@@ -48,9 +48,9 @@ export interface BranchRequest {
     appHeld?: AppHeld;
 }
 export declare const BranchRequest: Message<BranchRequest>;
-export declare const ProtocolNames: readonly ["UNSPECIFIED", "TWO_PHASE", "THREE_PHASE", "PARALLEL"];
+export declare const ProtocolNames: readonly ['UNSPECIFIED', 'TWO_PHASE', 'THREE_PHASE', 'PARALLEL'];
 export type Protocol = (typeof ProtocolNames)[number];
-export declare const TransactionIsolationNames: readonly ["UNSPECIFIED", "SERIALIZABLE", "SNAPSHOT"];
+export declare const TransactionIsolationNames: readonly ['UNSPECIFIED', 'SERIALIZABLE', 'SNAPSHOT'];
 export type TransactionIsolation = (typeof TransactionIsolationNames)[number];
 export interface BeginRequest {
     timeoutMs: number;
@@ -65,7 +65,7 @@ export interface BeginRequest {
     service: string;
 }
 export declare const BeginRequest: Message<BeginRequest>;
-export declare const AcknowledgementNames: readonly ["UNSPECIFIED", "DECIDED", "APPLIED"];
+export declare const AcknowledgementNames: readonly ['UNSPECIFIED', 'DECIDED', 'APPLIED'];
 export type Acknowledgement = (typeof AcknowledgementNames)[number];
 export interface Ticket {
     gid: string;
@@ -75,7 +75,7 @@ export interface Ticket {
     position: string;
 }
 export declare const Ticket: Message<Ticket>;
-export declare const LocalCommitNames: readonly ["UNSPECIFIED", "WANTED", "SENT", "NEVER"];
+export declare const LocalCommitNames: readonly ['UNSPECIFIED', 'WANTED', 'SENT', 'NEVER'];
 export type LocalCommit = (typeof LocalCommitNames)[number];
 export interface CallAccount {
     receipts: string[];
@@ -157,7 +157,7 @@ export interface StartJoinRequest {
     parking?: Parking;
 }
 export declare const StartJoinRequest: Message<StartJoinRequest>;
-export declare const BranchCauseNames: readonly ["UNSPECIFIED", "STATEMENT_FAILED", "DEADLOCK", "SERIALIZATION", "LOCK_TIMEOUT", "TRANSACTION_FAILED", "READ_ONLY_VIOLATION", "NOT_PREPARABLE", "PREPARED_LIMIT", "DUPLICATE_GID", "PERMISSION", "CONNECTION_LOST", "UNAVAILABLE", "NOT_PRIMARY", "CONFIGURATION", "MISUSE", "STATEMENT_RUNNING", "UNKNOWN_BRANCH", "NOT_PREPARED", "WRONG_DATABASE"];
+export declare const BranchCauseNames: readonly ['UNSPECIFIED', 'STATEMENT_FAILED', 'DEADLOCK', 'SERIALIZATION', 'LOCK_TIMEOUT', 'TRANSACTION_FAILED', 'READ_ONLY_VIOLATION', 'NOT_PREPARABLE', 'PREPARED_LIMIT', 'DUPLICATE_GID', 'PERMISSION', 'CONNECTION_LOST', 'UNAVAILABLE', 'NOT_PRIMARY', 'CONFIGURATION', 'MISUSE', 'STATEMENT_RUNNING', 'UNKNOWN_BRANCH', 'NOT_PREPARED', 'WRONG_DATABASE'];
 export type BranchCause = (typeof BranchCauseNames)[number];
 export interface JoinFailure {
     message: string;
@@ -214,7 +214,7 @@ export interface ClientCall {
     addBranch?: AddBranchRequest;
 }
 export declare const ClientCall: Message<ClientCall>;
-export declare const OutcomeNames: readonly ["UNSPECIFIED", "COMMITTED", "ABORTED", "UNKNOWN", "EXPIRED"];
+export declare const OutcomeNames: readonly ['UNSPECIFIED', 'COMMITTED', 'ABORTED', 'UNKNOWN', 'EXPIRED'];
 export type Outcome = (typeof OutcomeNames)[number];
 export interface BranchSteps {
     serializable: boolean;
@@ -285,7 +285,7 @@ export interface PendingBranch {
     laterEvidence: string;
 }
 export declare const PendingBranch: Message<PendingBranch>;
-export declare const AbortCauseNames: readonly ["UNSPECIFIED", "CLIENT_ROLLBACK", "DEADLINE_PASSED", "PREPARE_TIMEOUT", "AGENT_UNREACHABLE", "BRANCH_VOTED_NO", "BRANCH_LOST", "PRESUMED", "LOG_REFUSED", "KEY_CONFLICT", "CLIENT_GONE", "DEADLOCK", "JOIN_UNFINISHED", "SELF_DEADLOCK"];
+export declare const AbortCauseNames: readonly ['UNSPECIFIED', 'CLIENT_ROLLBACK', 'DEADLINE_PASSED', 'PREPARE_TIMEOUT', 'AGENT_UNREACHABLE', 'BRANCH_VOTED_NO', 'BRANCH_LOST', 'PRESUMED', 'LOG_REFUSED', 'KEY_CONFLICT', 'CLIENT_GONE', 'DEADLOCK', 'JOIN_UNFINISHED', 'SELF_DEADLOCK'];
 export type AbortCause = (typeof AbortCauseNames)[number];
 export interface Abort {
     cause: AbortCause;
@@ -296,7 +296,7 @@ export interface Abort {
     message: string;
 }
 export declare const Abort: Message<Abort>;
-export declare const OnePhaseNames: readonly ["UNSPECIFIED", "GRANTED", "DECLINED", "UNPROVABLE"];
+export declare const OnePhaseNames: readonly ['UNSPECIFIED', 'GRANTED', 'DECLINED', 'UNPROVABLE'];
 export type OnePhase = (typeof OnePhaseNames)[number];
 export interface CommitReply {
     outcome: Outcome;
@@ -313,9 +313,9 @@ export interface RollbackReply {
     abort?: Abort;
 }
 export declare const RollbackReply: Message<RollbackReply>;
-export declare const StateNames: readonly ["UNSPECIFIED", "ACTIVE", "PREPARING", "PROPOSED", "COMMITTED", "ABORTED", "ENDED", "HEURISTIC", "EXPIRED"];
+export declare const StateNames: readonly ['UNSPECIFIED', 'ACTIVE', 'PREPARING', 'PROPOSED', 'COMMITTED', 'ABORTED', 'ENDED', 'HEURISTIC', 'EXPIRED'];
 export type State = (typeof StateNames)[number];
-export declare const BranchStateNames: readonly ["UNSPECIFIED", "OPEN", "PREPARING", "PREPARED", "READ_ONLY", "FAILED", "COMMITTING", "COMMITTED", "ROLLED_BACK", "HEURISTIC_ROLLBACK", "HEURISTIC_COMMIT", "HAZARD"];
+export declare const BranchStateNames: readonly ['UNSPECIFIED', 'OPEN', 'PREPARING', 'PREPARED', 'READ_ONLY', 'FAILED', 'COMMITTING', 'COMMITTED', 'ROLLED_BACK', 'HEURISTIC_ROLLBACK', 'HEURISTIC_COMMIT', 'HAZARD'];
 export type BranchState = (typeof BranchStateNames)[number];
 export interface Branch {
     gid: string;
@@ -327,7 +327,7 @@ export interface Branch {
     kind: string;
 }
 export declare const Branch: Message<Branch>;
-export declare const MomentKindNames: readonly ["UNSPECIFIED", "REGISTERED", "COMMIT", "PREPARE", "VOTE", "PROPOSED", "DECIDED", "CONFIRMED"];
+export declare const MomentKindNames: readonly ['UNSPECIFIED', 'REGISTERED', 'COMMIT', 'PREPARE', 'VOTE', 'PROPOSED', 'DECIDED', 'CONFIRMED'];
 export type MomentKind = (typeof MomentKindNames)[number];
 export interface Moment {
     kind: MomentKind;
@@ -351,7 +351,7 @@ export interface CalledService {
     prepared: boolean;
 }
 export declare const CalledService: Message<CalledService>;
-export declare const ServiceCallStateNames: readonly ["UNSPECIFIED", "RUNNING", "SUCCEEDED", "UNDONE"];
+export declare const ServiceCallStateNames: readonly ['UNSPECIFIED', 'RUNNING', 'SUCCEEDED', 'UNDONE'];
 export type ServiceCallState = (typeof ServiceCallStateNames)[number];
 export interface ServiceCall {
     service: string;
@@ -434,7 +434,7 @@ export interface FinishJoinReply {
     effects: boolean;
 }
 export declare const FinishJoinReply: Message<FinishJoinReply>;
-export declare const ParkingOrderNames: readonly ["UNSPECIFIED", "PREPARE", "ROLL_BACK"];
+export declare const ParkingOrderNames: readonly ['UNSPECIFIED', 'PREPARE', 'ROLL_BACK'];
 export type ParkingOrder = (typeof ParkingOrderNames)[number];
 export interface AwaitJoinReply {
     outcome: Outcome;
@@ -483,7 +483,7 @@ export declare const StartJoin: Method<StartJoinRequest, StartJoinReply>;
 export declare const FinishJoin: Method<FinishJoinRequest, FinishJoinReply>;
 export declare const AwaitJoin: Method<AwaitJoinRequest, AwaitJoinReply>;
 export declare const AddBranch: Method<AddBranchRequest, AddBranchReply>;
-export declare const IsolationLevelNames: readonly ["UNSPECIFIED", "READ_COMMITTED", "REPEATABLE_READ", "SERIALIZABLE"];
+export declare const IsolationLevelNames: readonly ['UNSPECIFIED', 'READ_COMMITTED', 'REPEATABLE_READ', 'SERIALIZABLE'];
 export type IsolationLevel = (typeof IsolationLevelNames)[number];
 export interface Value {
     boolean?: boolean;
@@ -664,7 +664,7 @@ export interface LogStatus {
     alarms: string[];
 }
 export declare const LogStatus: Message<LogStatus>;
-export declare const CheckLevelNames: readonly ["UNSPECIFIED", "OK", "ADVICE", "PROBLEM"];
+export declare const CheckLevelNames: readonly ['UNSPECIFIED', 'OK', 'ADVICE', 'PROBLEM'];
 export type CheckLevel = (typeof CheckLevelNames)[number];
 export interface Check {
     level: CheckLevel;
@@ -760,7 +760,7 @@ export interface BatchReply {
 }
 export declare const BatchReply: Message<BatchReply>;
 export declare const Batch: Method<BatchRequest, BatchReply>;
-export declare const DirectPurposeNames: readonly ["UNSPECIFIED", "TRANSACTIONS", "BRANCHES", "LINK"];
+export declare const DirectPurposeNames: readonly ['UNSPECIFIED', 'TRANSACTIONS', 'BRANCHES', 'LINK'];
 export type DirectPurpose = (typeof DirectPurposeNames)[number];
 export interface DirectRequest {
     purpose: DirectPurpose;

@@ -30,4 +30,4 @@ export interface BeginOptions<Own extends Connections = Connections> {
 export declare const DEFAULT_TIMEOUT_MS = 60000;
 export declare function checkBeginValues(options: Omit<BeginOptions, 'isolation'>): void;
 /** gRPC refuses to send other characters. The coordinator ignores a malformed value. */
-export declare const traceparentOf: ({ traceparent }: Pick<BeginOptions, "traceparent">) => string | undefined;
+export declare const traceparentOf: ({ traceparent }: Pick<BeginOptions, 'traceparent'>) => string | undefined;

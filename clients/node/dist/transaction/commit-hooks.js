@@ -39,7 +39,7 @@ class CommitHooks {
     committed(matters = always) {
         this.#matters.push(matters);
         if (!this.#outcome) {
-            const { resolve } = this.#outcome = (0, patch_js_1.deferred)();
+            const { resolve } = this.#outcome = Promise.withResolvers();
             this.#hooks.push(() => { resolve(true); });
         }
         return this.#outcome.promise;

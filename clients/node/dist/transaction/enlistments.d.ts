@@ -29,7 +29,7 @@ export declare class Enlistments {
     readonly recipients: Map<object, Recipient>;
     readonly pools: Map<Pool, Promise<Branch>>;
     /** By resource: the connections of scopes, including those that a nested scope is checking out. */
-    readonly members: Map<string, Savepoints | Promise<Savepoints>>;
+    readonly members: Map<string, Promise<Savepoints> | Savepoints>;
     /** By resource: the other connections. */
     readonly branches: Map<string, Branch>;
     /** The application has entered the transaction's scope, or has asked for its connections. */

@@ -27,8 +27,8 @@ class Member {
     #savepoints;
     /** In a call to a parking, which owns the connection. */
     #resumed;
-    #committing = (0, patch_js_1.deferred)();
-    #verdict = (0, patch_js_1.deferred)();
+    #committing = Promise.withResolvers();
+    #verdict = Promise.withResolvers();
     /** `keepsConnection`: the framework's hooks may use the connection after the transaction, until they release it. */
     constructor(resource, enlistments, keepsConnection) {
         this.resource = resource;
@@ -60,7 +60,7 @@ class Member {
         return received;
     }
     async checkOut(pool) {
-        const released = this.keepsConnection ? (0, patch_js_1.deferred)() : undefined;
+        const released = this.keepsConnection ? Promise.withResolvers() : undefined;
         let lent = true;
         const lease = async () => {
             const real = await pool.lease();

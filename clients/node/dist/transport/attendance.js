@@ -7,7 +7,6 @@ const node_crypto_1 = require("node:crypto");
 const node_http2_1 = require("node:http2");
 const node_net_1 = require("node:net");
 const node_querystring_1 = require("node:querystring");
-const node_tls_1 = require("node:tls");
 const grpc_js_1 = require("@grpc/grpc-js");
 const messages_js_1 = require("../generated/messages.js");
 const timers_js_1 = require("../values/timers.js");
@@ -23,10 +22,7 @@ function dial(endpoint, tls) {
     if (endpoint.startsWith(UNIX)) {
         return (0, node_http2_1.connect)('http://localhost', { createConnection: () => (0, node_net_1.connect)(endpoint.slice(UNIX.length)) });
     }
-    if (!tls)
-        return (0, node_http2_1.connect)(`http://${endpoint}`);
-    // Given the TLS options themselves, http2 of Node.js 18 replaces an empty server name with the IP address.
-    return (0, node_http2_1.connect)(`https://${endpoint}`, { createConnection: ({ port }) => (0, node_tls_1.connect)({ ...(0, tls_js_1.socketOptions)(endpoint, tls), host: (0, tls_js_1.hostOf)(endpoint), port: Number(port || 443), ALPNProtocols: ['h2'] }) });
+    return tls ? (0, node_http2_1.connect)(`https://${endpoint}`, (0, tls_js_1.socketOptions)(endpoint, tls)) : (0, node_http2_1.connect)(`http://${endpoint}`);
 }
 // gRPC puts five bytes before a message: not compressed, and its length.
 function framed(message) {

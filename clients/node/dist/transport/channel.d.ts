@@ -1,3 +1,4 @@
+import { ignore } from '../values/patch.js';
 import type { Signal } from '../values/signal.js';
 import type { Draft, Method } from '../wire/codec.js';
 import type { Tls } from './tls.js';
@@ -13,7 +14,7 @@ export declare class Channel {
     #private;
     readonly endpoint: string;
     /** `onLost` is called when a direct connection to the server ends. */
-    constructor(endpoint: string, tls: Tls | undefined, onLost?: () => void);
+    constructor(endpoint: string, tls: Tls | undefined, onLost?: typeof ignore);
     get isDirect(): boolean;
     /** Whether a call would wait for a connection. */
     get isConnecting(): boolean;

@@ -27,6 +27,6 @@ export declare const mayBeginAgain: ({ code }: Failure) => boolean;
 export declare const mayAskAgain: ({ code }: Failure) => boolean;
 export declare const isDenied: ({ code }: Failure) => boolean;
 /** The error for work in a transaction that the access policy has denied. */
-export declare const deniedWork: ({ message }: Failure, place: Pick<ErrorDetails, "gtrid" | "resource">) => AssentError;
+export declare const deniedWork: ({ message }: Failure, place: Pick<ErrorDetails, 'gtrid' | 'resource'>) => AssentError;
 /** The error for a failed call to a coordinator. */
 export declare function toError(failure: Failure, gtrid?: string): AssentError;

@@ -74,7 +74,7 @@ class Activity {
     }
     #notify() {
         this.#changed?.resolve(undefined);
-        this.#changed = (0, patch_js_1.deferred)();
+        this.#changed = Promise.withResolvers();
     }
     #enclosing() {
         const tasks = [];

@@ -1,9 +1,6 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
 exports.messageOf = exports.isError = exports.invalid = exports.isAccessDenied = exports.heuristicOutcome = exports.AtomicityViolatedError = exports.UnknownOutcomeError = exports.AbortedError = exports.StatementError = exports.AssentError = void 0;
-// What this package throws. An error of yours that leaves the function of a transaction is thrown on
-// as it is.
-const node_util_1 = require("node:util");
 /** The base of all errors of this package. */
 class AssentError extends Error {
     name = 'AssentError';
@@ -75,7 +72,7 @@ exports.isAccessDenied = isAccessDenied;
 const invalid = (message) => new AssentError('INVALID_ARGUMENT', message);
 exports.invalid = invalid;
 /** Also true for the errors of another realm, such as those of Node.js inside Jest. */
-const isError = (value) => value instanceof Error || node_util_1.types.isNativeError(value);
+const isError = (value) => value instanceof Error || Error.isError(value);
 exports.isError = isError;
 const messageOf = (error) => (0, exports.isError)(error) ? error.message : String(error);
 exports.messageOf = messageOf;

@@ -1,4 +1,4 @@
-export declare function parseUrl(text: string, base?: URL): URL | undefined;
+export declare const parseUrl: (text: string, base?: URL) => URL | undefined;
 export declare class HostList {
     #private;
     /** The option replaces the variable. */

@@ -1,24 +1,17 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
-exports.HostList = void 0;
-exports.parseUrl = parseUrl;
+exports.HostList = exports.parseUrl = void 0;
 // The hosts that receive a transaction's context (docs/guides/calls.md).
 const node_util_1 = require("node:util");
 const errors_js_1 = require("./errors.js");
 const VARIABLE = 'ASSENT_PROPAGATE_TO';
 const ENTRY = /^(?:(\*\.)?([\w-]+(?:\.[\w-]+)*)\.?|(\[[\da-f:.]+\]))(?::(\d{1,5}))?$/i;
 const DEFAULT_PORTS = { 'http:': 80, 'https:': 443 };
-function parseUrl(text, base) {
-    try {
-        return new URL(text, base);
-    }
-    catch {
-        return undefined;
-    }
-}
+const parseUrl = (text, base) => URL.parse(text, base?.href) ?? undefined;
+exports.parseUrl = parseUrl;
 function parseEntry(setting, text) {
     const [, wildcard, domain, address, digits] = (typeof text === 'string' ? ENTRY.exec(text.trim()) : null) ?? [];
-    const name = address ? parseUrl(`http://${address}`)?.hostname : domain?.toLowerCase();
+    const name = address ? (0, exports.parseUrl)(`http://${address}`)?.hostname : domain?.toLowerCase();
     const port = digits === undefined ? undefined : Number(digits);
     if (name && (port === undefined || (port > 0 && port <= 65_535)))
         return { name, below: Boolean(wildcard), port };

@@ -6,7 +6,7 @@ export declare function checkOptions(call: string, options: unknown, known: Read
 /** Refuses arguments after the last one, which are usually misplaced options. */
 export declare function checkNoMore(usage: string, extra: readonly unknown[]): void;
 export declare function checkMs(name: string, value: number, max: number): void;
-declare const ISOLATIONS: readonly ["READ_COMMITTED", "REPEATABLE_READ", "SERIALIZABLE"];
+declare const ISOLATIONS: readonly ['READ_COMMITTED', 'REPEATABLE_READ', 'SERIALIZABLE'];
 export type Isolation = (typeof ISOLATIONS)[number];
 export declare function checkIsolation(isolation: Isolation | undefined): void;
 export {};

@@ -8,8 +8,3 @@ export declare const isPlain: (value: unknown) => boolean;
 export declare function patch(object: object, name: string, replacement: (original: Method, args: unknown[], receiver: object) => unknown): void;
 /** Calls back outside the promise chain, so that an exception of the callback is uncaught, as with the driver. */
 export declare function callBack(results: Promise<unknown[]>, callback: Callback, ...onError: unknown[]): void;
-export declare function deferred<T>(): {
-    promise: Promise<T>;
-    resolve: (value: T) => void;
-    reject: (error: unknown) => void;
-};

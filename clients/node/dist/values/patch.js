@@ -3,7 +3,6 @@ Object.defineProperty(exports, "__esModule", { value: true });
 exports.isPlain = exports.can = exports.ignore = void 0;
 exports.patch = patch;
 exports.callBack = callBack;
-exports.deferred = deferred;
 // Helpers for objects of drivers and frameworks, whose types this package does not import.
 const timers_js_1 = require("./timers.js");
 const ignore = () => undefined;
@@ -27,13 +26,4 @@ function patch(object, name, replacement) {
 /** Calls back outside the promise chain, so that an exception of the callback is uncaught, as with the driver. */
 function callBack(results, callback, ...onError) {
     results.then((values) => { (0, timers_js_1.queueMicrotask)(() => { callback(null, ...values); }); }, (error) => { (0, timers_js_1.queueMicrotask)(() => { callback(error, ...onError); }); });
-}
-function deferred() {
-    let resolve = exports.ignore;
-    let reject = exports.ignore;
-    const promise = new Promise((onValue, onError) => {
-        resolve = onValue;
-        reject = onError;
-    });
-    return { promise, resolve, reject };
 }

@@ -57,7 +57,7 @@ export declare const withMark: <T>(mark: object, work: () => T) => T;
 /** Marks the rest of the running code, and whatever that starts or awaits. */
 export declare function setMark(mark: object): void;
 export declare const inTask: <T>(task: Task, work: () => T) => T;
-export declare const inScope: <T>(tx: Scope["tx"], enlistments: ScopeOwner, work: () => T) => T;
+export declare const inScope: <T>(tx: Scope['tx'], enlistments: ScopeOwner, work: () => T) => T;
 export declare function inLocalCall<T>(work: () => T, manual?: boolean): T;
 /** Runs `work` in the current transaction, with these parts of its scope replaced. */
 export declare function within<T>(parts: Omit<Scope, 'tx' | 'enlistments' | 'parent' | 'localCalls'>, work: () => T): T;

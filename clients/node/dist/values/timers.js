@@ -32,7 +32,6 @@ var __importStar = (this && this.__importStar) || (function () {
         return result;
     };
 })();
-var _a;
 Object.defineProperty(exports, "__esModule", { value: true });
 exports.queueMicrotask = exports.nextTick = exports.nextTurn = exports.setImmediate = exports.clearInterval = exports.setInterval = exports.clearTimeout = exports.setTimeout = exports.performance = void 0;
 // The real clock and timers. A test runner's fake timers replace the globals, and would stall or expire transactions.
@@ -41,7 +40,7 @@ const promises = __importStar(require("node:timers/promises"));
 const node_vm_1 = require("node:vm");
 var node_perf_hooks_1 = require("node:perf_hooks");
 Object.defineProperty(exports, "performance", { enumerable: true, get: function () { return node_perf_hooks_1.performance; } });
-exports.setTimeout = timers.setTimeout, exports.clearTimeout = timers.clearTimeout, exports.setInterval = timers.setInterval, exports.clearInterval = timers.clearInterval, exports.setImmediate = timers.setImmediate;
-exports.nextTurn = promises.setImmediate;
+({ setTimeout: exports.setTimeout, clearTimeout: exports.clearTimeout, setInterval: exports.setInterval, clearInterval: exports.clearInterval, setImmediate: exports.setImmediate } = timers);
+({ setImmediate: exports.nextTurn } = promises);
 // No module exports these two. Jest may have faked them before it loads this file, but only in its own context.
-_a = (0, node_vm_1.runInThisContext)('({nextTick: process.nextTick, queueMicrotask})'), exports.nextTick = _a.nextTick, exports.queueMicrotask = _a.queueMicrotask;
+({ nextTick: exports.nextTick, queueMicrotask: exports.queueMicrotask } = (0, node_vm_1.runInThisContext)('({nextTick: process.nextTick, queueMicrotask})'));

@@ -3,7 +3,6 @@ import type {Operation} from '../drivers/borrower.js';
 import {causesOf, codeOf} from '../drivers/driver-errors.js';
 import {AssentError, messageOf, StatementError} from '../values/errors.js';
 import type {Message} from '../values/message.js';
-import {deferred} from '../values/patch.js';
 import type {Branch} from './branch.js';
 
 type Argument = string | Buffer | boolean | null;
@@ -42,7 +41,7 @@ export function publishOn(branch: Branch, message: Message, submit: (operation: 
   const {held: {driver}, postgres} = branch;
   const statement = publishStatement(message, postgres);
   const {sql, parameters} = statement;
-  const {promise, resolve, reject: fail} = deferred<undefined>();
+  const {promise, resolve, reject: fail} = Promise.withResolvers<undefined>();
   const succeed = (): void => { resolve(undefined); };
   submit({sql, kind: 'write', succeed, fail, start: (done) => {
     (driver.runWith?.(sql, parameters) ?? driver.run(withLiterals(statement, postgres))).then(() => {

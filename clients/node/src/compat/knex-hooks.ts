@@ -4,7 +4,7 @@
 import {transactionOf, type SharedPool} from '../integrations/pools/shared-pool.js';
 import type {CommitHooks} from '../transaction/commit-hooks.js';
 import {AssentError} from '../values/errors.js';
-import {deferred, ignore, patch, type Method} from '../values/patch.js';
+import {ignore, patch, type Method} from '../values/patch.js';
 import {inLocalCall, outside} from '../values/scope.js';
 import {finishesWithin} from '../values/time.js';
 import {warn} from '../values/warnings.js';
@@ -67,7 +67,7 @@ class Link<T> extends Promise<T> {
 
 /** One chain of callbacks on `executionPromise`. */
 class Hook {
-  readonly awaited = deferred<undefined>();
+  readonly awaited = Promise.withResolvers<undefined>();
   readonly #links: Link<unknown>[] = [];
   #afterEnd = false;
 

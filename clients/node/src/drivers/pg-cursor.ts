@@ -1,6 +1,6 @@
 // pg-cursor ignores close() until it is submitted, which the guard delays. It would then occupy the connection forever.
 import {wrapCursor, type PgQuery} from '../values/library-internals.js';
-import {deferred, type Callback} from '../values/patch.js';
+import {type Callback} from '../values/patch.js';
 
 export class EarlyClose {
   #state: 'waiting' | 'dropped' | 'sent' | 'open' = 'waiting';
@@ -26,7 +26,7 @@ export class EarlyClose {
           end();
         }
         if (this.#state === 'dropped' || this.#state === 'open') return original(...args);
-        const {promise, resolve, reject} = deferred();
+        const {promise, resolve, reject} = Promise.withResolvers();
         const settle: Callback = (error) => { if (error) reject(error); else resolve(undefined); };
         this.#postponed.push(() => original(args[0] ?? settle));
         return args[0] ? undefined : promise;

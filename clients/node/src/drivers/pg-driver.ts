@@ -3,7 +3,7 @@ import {AsyncResource} from 'node:async_hooks';
 import type {EventEmitter} from 'node:events';
 import {connect} from 'node:net';
 import {cursorTextOf, isPrismaQuery, PgInternals, wrapReplies, type PgQuery} from '../values/library-internals.js';
-import {can, deferred, ignore, isPlain, patch, type Callback, type Method} from '../values/patch.js';
+import {can, ignore, isPlain, patch, type Callback, type Method} from '../values/patch.js';
 import {callAs, recipientFor, type Operation, type Recipient} from './borrower.js';
 import {isSessionBusy} from './driver-errors.js';
 import type {Driver, Watched} from './driver.js';
@@ -81,7 +81,7 @@ function submit(client: PgInternals, recipient: Recipient, send: Method, [config
     recipient.submit(submittable(client, query, sql, send));
     return query;
   }
-  const {promise, resolve, reject} = deferred();
+  const {promise, resolve, reject} = Promise.withResolvers();
   let reply: Callback = callback ? AsyncResource.bind(callback) :
     (error, result) => { if (error) reject(error); else resolve(result); };
   const replyOnce: Callback = (error, result) => {

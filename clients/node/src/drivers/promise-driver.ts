@@ -1,6 +1,6 @@
 // Intercepts connections whose methods take SQL and return promises: those of the package mariadb, and OwnConnection.
 import {invalid} from '../values/errors.js';
-import {deferred, ignore, patch} from '../values/patch.js';
+import {ignore, patch} from '../values/patch.js';
 import {callAs, recipientFor} from './borrower.js';
 import type {Driver} from './driver.js';
 
@@ -17,7 +17,7 @@ function intercept(connection: object, method: string, fixedSql?: string): void 
     const sql = fixedSql ?? sqlIn(args[0]) ?? '';
     const recipient = recipientFor(connection, sql);
     if (!recipient) return original(...args);
-    const {promise, resolve, reject} = deferred();
+    const {promise, resolve, reject} = Promise.withResolvers();
     recipient.submit({
       sql,
       start: (done) => {

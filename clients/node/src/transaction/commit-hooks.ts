@@ -4,7 +4,7 @@ import type {Links} from '../branch/links.js';
 import {Get, type AwaitJoinReply, type GetReply} from '../generated/messages.js';
 import {heuristicOutcome} from '../values/errors.js';
 import {readReply, type Outcome} from '../values/outcome.js';
-import {deferred, ignore} from '../values/patch.js';
+import {ignore} from '../values/patch.js';
 import {outside} from '../values/scope.js';
 import {Deadline, rethrowInterrupted} from '../values/time.js';
 import {warn} from '../values/warnings.js';
@@ -19,7 +19,7 @@ export class CommitHooks {
   readonly #hooks: (() => unknown)[] = [];
   readonly #matters: Matters[] = [];
   #otherwise = ignore;
-  #outcome: ReturnType<typeof deferred<boolean>> | undefined;
+  #outcome: PromiseWithResolvers<boolean> | undefined;
   #polling = false;
 
   constructor(readonly state: SharedState, readonly links: Links) {}
@@ -45,7 +45,7 @@ export class CommitHooks {
   committed(matters: Matters = always): Promise<boolean> {
     this.#matters.push(matters);
     if (!this.#outcome) {
-      const {resolve} = this.#outcome = deferred<boolean>();
+      const {resolve} = this.#outcome = Promise.withResolvers<boolean>();
       this.#hooks.push(() => { resolve(true); });
     }
     return this.#outcome.promise;

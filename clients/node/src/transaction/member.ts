@@ -10,7 +10,7 @@ import type {Savepoints} from '../branch/savepoints.js';
 import type {Borrower, Operation} from '../drivers/borrower.js';
 import {makeHandle} from '../drivers/handle.js';
 import {AssentError} from '../values/errors.js';
-import {deferred, ignore} from '../values/patch.js';
+import {ignore} from '../values/patch.js';
 import {nextTick} from '../values/timers.js';
 import type {Enlistments} from './enlistments.js';
 
@@ -39,8 +39,8 @@ export class Member implements Opening {
   #savepoints: Savepoints | undefined;
   /** In a call to a parking, which owns the connection. */
   #resumed: Branch | undefined;
-  readonly #committing = deferred<boolean>();
-  readonly #verdict = deferred<unknown>();
+  readonly #committing = Promise.withResolvers<boolean>();
+  readonly #verdict = Promise.withResolvers<unknown>();
 
   /** `keepsConnection`: the framework's hooks may use the connection after the transaction, until they release it. */
   constructor(readonly resource: string, readonly enlistments: Enlistments, readonly keepsConnection: boolean) {}
@@ -75,7 +75,7 @@ export class Member implements Opening {
   }
 
   protected async checkOut(pool: Pool): Promise<object> {
-    const released = this.keepsConnection ? deferred<undefined>() : undefined;
+    const released = this.keepsConnection ? Promise.withResolvers<undefined>() : undefined;
     let lent = true;
     const lease = async (): Promise<Lease> => {
       const real = await pool.lease();

@@ -4,12 +4,11 @@ import {randomInt} from 'node:crypto';
 import {connect, type ClientHttp2Session, type IncomingHttpHeaders} from 'node:http2';
 import {connect as connectTo} from 'node:net';
 import {unescape} from 'node:querystring';
-import {connect as connectTls} from 'node:tls';
 import {status} from '@grpc/grpc-js';
 import {Attend} from '../generated/messages.js';
 import {clearInterval, clearTimeout, setImmediate, setInterval, setTimeout} from '../values/timers.js';
 import {warn} from '../values/warnings.js';
-import {hostOf, socketOptions, type Tls} from './tls.js';
+import {socketOptions, type Tls} from './tls.js';
 
 const AGAIN_AFTER_MS = 1000;
 // A host that froze says nothing, not even that the connection broke.
@@ -23,10 +22,7 @@ function dial(endpoint: string, tls: Tls | undefined): ClientHttp2Session {
   if (endpoint.startsWith(UNIX)) {
     return connect('http://localhost', {createConnection: () => connectTo(endpoint.slice(UNIX.length))});
   }
-  if (!tls) return connect(`http://${endpoint}`);
-  // Given the TLS options themselves, http2 of Node.js 18 replaces an empty server name with the IP address.
-  return connect(`https://${endpoint}`, {createConnection: ({port}) => connectTls(
-    {...socketOptions(endpoint, tls), host: hostOf(endpoint), port: Number(port || 443), ALPNProtocols: ['h2']})});
+  return tls ? connect(`https://${endpoint}`, socketOptions(endpoint, tls)) : connect(`http://${endpoint}`);
 }
 
 // gRPC puts five bytes before a message: not compressed, and its length.

@@ -1,7 +1,7 @@
 // The running work of a client, which `client.close` waits for.
 import {setMaxListeners} from 'node:events';
 import {AssentError} from './errors.js';
-import {deferred, ignore} from './patch.js';
+import {ignore} from './patch.js';
 import {currentTask, inTask, type Task} from './scope.js';
 import {Deadline, finishesWithin} from './time.js';
 
@@ -17,7 +17,7 @@ export class Activity {
   readonly #polls = new Set<Promise<unknown>>();
   readonly #closed = new AbortController();
   /** Set from the start of `close`. Resolved and replaced whenever a task ends. */
-  #changed: ReturnType<typeof deferred> | undefined;
+  #changed: PromiseWithResolvers<unknown> | undefined;
   #shutdown: Promise<void> | undefined;
 
   constructor() { setMaxListeners(0, this.closed); }
@@ -79,7 +79,7 @@ export class Activity {
 
   #notify(): void {
     this.#changed?.resolve(undefined);
-    this.#changed = deferred();
+    this.#changed = Promise.withResolvers();
   }
 
   #enclosing(): Task[] {

@@ -1,6 +1,5 @@
 // What this package throws. An error of yours that leaves the function of a transaction is thrown on
 // as it is.
-import {types} from 'node:util';
 import type {AbortCause, BranchCause} from '../generated/messages.js';
 
 /** A machine-readable error category. */
@@ -138,6 +137,6 @@ export const isAccessDenied = (error: unknown): boolean =>
 export const invalid = (message: string): AssentError => new AssentError('INVALID_ARGUMENT', message);
 
 /** Also true for the errors of another realm, such as those of Node.js inside Jest. */
-export const isError = (value: unknown): value is Error => value instanceof Error || types.isNativeError(value);
+export const isError = (value: unknown): value is Error => value instanceof Error || Error.isError(value);
 
 export const messageOf = (error: unknown): string => isError(error) ? error.message : String(error);

@@ -13,13 +13,7 @@ interface Entry {
   readonly port: number | undefined;
 }
 
-export function parseUrl(text: string, base?: URL): URL | undefined {
-  try {
-    return new URL(text, base);
-  } catch {
-    return undefined;
-  }
-}
+export const parseUrl = (text: string, base?: URL): URL | undefined => URL.parse(text, base?.href) ?? undefined;
 
 function parseEntry(setting: string, text: unknown): Entry {
   const [, wildcard, domain, address, digits] = (typeof text === 'string' ? ENTRY.exec(text.trim()) : null) ?? [];

@@ -32,13 +32,3 @@ export function callBack(results: Promise<unknown[]>, callback: Callback, ...onE
   results.then((values) => { queueMicrotask(() => { callback(null, ...values); }); },
     (error: unknown) => { queueMicrotask(() => { callback(error, ...onError); }); });
 }
-
-export function deferred<T>(): {promise: Promise<T>; resolve: (value: T) => void; reject: (error: unknown) => void} {
-  let resolve: (value: T) => void = ignore;
-  let reject: (error: unknown) => void = ignore;
-  const promise = new Promise<T>((onValue, onError) => {
-    resolve = onValue;
-    reject = onError;
-  });
-  return {promise, resolve, reject};
-}

@@ -77,6 +77,6 @@ test('the types fit the frameworks, in CommonJS and in ES modules', async (t) =>
   const files = ['frameworks.cts', 'frameworks.mts'];
   for (const file of files) cpSync(here('types.ts'), `${cwd}/${file}`);
   await assert.doesNotReject(node([`${MODULES}/.bin/tsc`, '--strict',
-    '--skipLibCheck', '--noEmit', '--target', 'es2022', '--module', 'nodenext', 'types.ts', ...files])
+    '--skipLibCheck', '--noEmit', '--target', 'esnext', '--module', 'nodenext', 'types.ts', ...files])
     .catch(({stdout}) => assert.fail(stdout)));
 });

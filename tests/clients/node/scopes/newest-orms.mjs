@@ -1,4 +1,4 @@
-// client.scope with Prisma and MikroORM, whose releases need a current Node.js.
+// client.scope with Prisma and MikroORM, which only the newest modules include.
 import assert from 'node:assert/strict';
 import {RequestContext} from '@mikro-orm/core';
 import express from 'express';

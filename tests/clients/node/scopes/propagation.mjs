@@ -1,7 +1,6 @@
 // The option propagateTo, with fetch, axios and node:http.
 import assert from 'node:assert/strict';
 import {AsyncLocalStorage} from 'node:async_hooks';
-import {channel} from 'node:diagnostics_channel';
 import {once} from 'node:events';
 import {mkdtemp, rm} from 'node:fs/promises';
 import http, {get} from 'node:http';
@@ -137,7 +136,7 @@ test('calls that share a socket, headers and options keep their own transactions
   const shared = axios.create({httpAgent, proxy: false});
   const headers = new globalThis.Headers();
   // Node.js does not export its copy of undici's Agent.
-  const {constructor: Agent} = [2, 1].map((n) => globalThis[Symbol.for(`undici.globalDispatcher.${n}`)]).find(Boolean);
+  const {constructor: Agent} = globalThis[Symbol.for('undici.globalDispatcher.2')];
   const dispatcher = new Agent({connections: 2});  // With one, it has no pool and no queue.
   const burst = () => Promise.all(Array.from({length: 8}, () => fetch(stock.url, {dispatcher})));
   await caller.scope({}, () => burst().then(() => outside(burst)));
@@ -268,16 +267,11 @@ test('a call that bypasses the interceptors aborts, unless it has the header', a
   t.after(() => session.close(() => server.close()));
   const caller = callerOf(t, [stock, {host}]);
   const overHttp2 = (headers) => once(session.request({...headers}).resume(), 'end');
-  let reportsHttp2 = false;
-  const note = () => { reportsHttp2 = true; };
-  channel('http2.client.stream.created').subscribe(note);
-  await overHttp2();
-  channel('http2.client.stream.created').unsubscribe(note);
   for (const call of [
     (headers) => unwrapped.fetch(stock.url, {headers}),
     (headers) => fetch(other.via(307, stock.url), {headers}),
     async (headers) => (await once(unwrapped.request(stock.url, {headers}).end(), 'response'))[0].resume(),
-    ...reportsHttp2 ? [overHttp2] : [],
+    overHttp2,
   ]) {
     await assert.rejects(caller.scope({}, () => call()), /was sent without the header/);
     await caller.scope({}, () => outside(call));

@@ -55,8 +55,8 @@ export const awaitSnapshots = () => waitUntil(() => client.snapshot(RESOURCES, (
 
 /** A promise that `open` resolves. @type {() => Promise<unknown> & {open: (value?: unknown) => void}} */
 export function gate() {
-  let open;
-  return Object.assign(new Promise((resolve) => { open = resolve; }), {open});
+  const {promise, resolve: open} = Promise.withResolvers();
+  return Object.assign(promise, {open});
 }
 
 /** A test that starts with empty tables. @type {(name: string, body: (context: any) => Promise<void>) => void} */

@@ -18,6 +18,7 @@ const REDIRECTS_MAX = 20;
 const BODY_HEADERS = ['content-encoding', 'content-language', 'content-length', 'content-location', 'content-type'];
 const ORIGIN_HEADERS = ['authorization', 'cookie', 'host', 'proxy-authorization'];
 const failure = (why) => new TypeError('fetch failed', { cause: new Error(why) });
+const isStream = (body) => Symbol.asyncIterator in Object(body);
 function firstHop(url, input, given) {
     const init = {};
     if (input instanceof Request) {
@@ -38,7 +39,7 @@ async function nextHop({ url: from, init }, status, location, spare) {
     const url = (0, hosts_js_1.parseUrl)(Buffer.from(location, 'latin1').toString(), from);
     if (!url || !/^https?:$/.test(url.protocol))
         throw failure('the target of a redirect is not an HTTP URL');
-    if (status !== 303 && Symbol.asyncIterator in Object(init.body))
+    if (status !== 303 && isStream(init.body))
         throw failure('a stream cannot be sent again');
     const headers = new Headers(init.headers);
     for (const name of [context_js_1.TRANSACTION_HEADER, receipts_js_1.CALL_HEADER])
@@ -59,7 +60,7 @@ const locationOf = ({ status, headers }) => REDIRECTS.includes(status) ? headers
 /** Undefined without an idempotency key, and for a body that can be read only once. */
 async function identify({ url, input, init: { headers, method = 'GET', body } }) {
     const key = headers.get('idempotency-key');
-    if (key === null || Symbol.asyncIterator in Object(body))
+    if (key === null || isStream(body))
         return undefined;
     const content = !body && input instanceof Request ? input.clone() : new Response(body);
     return (0, acknowledge_js_1.digestOf)(key, method, url.href).update(Buffer.from(await content.arrayBuffer())).digest('hex');

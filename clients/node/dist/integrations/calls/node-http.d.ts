@@ -1,6 +1,6 @@
-import http, { type ClientRequest } from 'node:http';
+import { type ClientRequest } from 'node:http';
 /** The requests whose host has been compared with the list. */
-export declare const examined: WeakSet<http.ClientRequest>;
+export declare const examined: WeakSet<ClientRequest>;
 interface Route {
     readonly socketPath?: string;
     readonly agent?: {

@@ -6,7 +6,7 @@ const patch_js_1 = require("../../values/patch.js");
 const timers_js_1 = require("../../values/timers.js");
 class HeldResponse {
     response;
-    #ended = (0, patch_js_1.deferred)();
+    #ended = Promise.withResolvers();
     #end;
     #sendHead;
     #chunks = [];

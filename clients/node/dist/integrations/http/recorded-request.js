@@ -19,7 +19,7 @@ class RecordedRequest {
     #request;
     #chunks = [];
     #bytes = 0;
-    #complete = (0, patch_js_1.deferred)();
+    #complete = Promise.withResolvers();
     /** Call it before the first byte of the body has been parsed. */
     constructor(request, server) {
         this.#request = request;

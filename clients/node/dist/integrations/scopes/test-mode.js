@@ -55,7 +55,7 @@ function enclosing(tx, level, participant) {
     const found = all.get(participant.resource);
     if (found)
         return found;
-    const [begun, ended] = [(0, patch_js_1.deferred)(), (0, patch_js_1.deferred)()];
+    const [begun, ended] = [Promise.withResolvers(), Promise.withResolvers()];
     const finished = runIn(tx, level, participant, async (transaction) => {
         begun.resolve(transaction);
         if (!await ended.promise)

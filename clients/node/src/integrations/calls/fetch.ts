@@ -28,6 +28,8 @@ const ORIGIN_HEADERS = ['authorization', 'cookie', 'host', 'proxy-authorization'
 
 const failure = (why: string): Error => new TypeError('fetch failed', {cause: new Error(why)});
 
+const isStream = (body: unknown): boolean => Symbol.asyncIterator in (Object(body) as object);
+
 function firstHop(url: URL, input: Input, given: RequestInit | undefined): Hop {
   const init: Record<string, unknown> = {};
   if (input instanceof Request) {
@@ -48,7 +50,7 @@ async function nextHop({url: from, init}: Hop, status: number, location: string,
   Promise<Hop> {
   const url = parseUrl(Buffer.from(location, 'latin1').toString(), from);
   if (!url || !/^https?:$/.test(url.protocol)) throw failure('the target of a redirect is not an HTTP URL');
-  if (status !== 303 && Symbol.asyncIterator in Object(init.body)) throw failure('a stream cannot be sent again');
+  if (status !== 303 && isStream(init.body)) throw failure('a stream cannot be sent again');
   const headers = new Headers(init.headers);
   for (const name of [TRANSACTION_HEADER, CALL_HEADER]) headers.delete(name);
   if (url.origin !== from.origin) for (const name of ORIGIN_HEADERS) headers.delete(name);
@@ -67,7 +69,7 @@ const locationOf = ({status, headers}: Response): string | null =>
 /** Undefined without an idempotency key, and for a body that can be read only once. */
 async function identify({url, input, init: {headers, method = 'GET', body}}: Hop): Promise<string | undefined> {
   const key = headers.get('idempotency-key');
-  if (key === null || Symbol.asyncIterator in Object(body)) return undefined;
+  if (key === null || isStream(body)) return undefined;
   const content = !body && input instanceof Request ? input.clone() : new Response(body);
   return digestOf(key, method, url.href).update(Buffer.from(await content.arrayBuffer())).digest('hex');
 }

@@ -1,7 +1,7 @@
 // Buffers an HTTP response, so that the caller receives it only after the join has finished.
 import type {OutgoingHttpHeader, OutgoingHttpHeaders, ServerResponse} from 'node:http';
 import {types} from 'node:util';
-import {deferred, patch} from '../../values/patch.js';
+import {patch} from '../../values/patch.js';
 import {nextTick} from '../../values/timers.js';
 
 export interface StoredResponse {
@@ -11,7 +11,7 @@ export interface StoredResponse {
 }
 
 export class HeldResponse {
-  readonly #ended = deferred<undefined>();
+  readonly #ended = Promise.withResolvers<undefined>();
   readonly #end: (body: Uint8Array) => void;
   readonly #sendHead: unknown;
   #chunks: Buffer[] = [];

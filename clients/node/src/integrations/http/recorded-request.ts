@@ -3,7 +3,7 @@ import type {IncomingMessage} from 'node:http';
 import type {Server} from 'node:net';
 import {types} from 'node:util';
 import {invalid} from '../../values/errors.js';
-import {deferred, patch} from '../../values/patch.js';
+import {patch} from '../../values/patch.js';
 import {without} from './hidden-header.js';
 import {describePeer, type Peer} from './peer.js';
 
@@ -31,7 +31,7 @@ export class RecordedRequest {
   readonly #request: IncomingMessage;
   readonly #chunks: Uint8Array[] = [];
   #bytes = 0;
-  readonly #complete = deferred<undefined>();
+  readonly #complete = Promise.withResolvers<undefined>();
 
   /** Call it before the first byte of the body has been parsed. */
   constructor(request: IncomingMessage, server: Server) {

@@ -6,7 +6,7 @@ import type {Stage} from '../../transaction/member.js';
 import {otherModes} from '../../transaction/nested-member.js';
 import type {Transaction} from '../../transaction/transaction.js';
 import {invalid} from '../../values/errors.js';
-import {deferred, ignore} from '../../values/patch.js';
+import {ignore} from '../../values/patch.js';
 import {currentScope, within} from '../../values/scope.js';
 import {frameworkOf, type Body, type Participant} from './frameworks.js';
 
@@ -65,7 +65,7 @@ function enclosing(tx: Transaction, level: Level | undefined, participant: Parti
   const all = openIn(level ?? tx);
   const found = all.get(participant.resource);
   if (found) return found;
-  const [begun, ended] = [deferred<object>(), deferred<boolean>()];
+  const [begun, ended] = [Promise.withResolvers<object>(), Promise.withResolvers<boolean>()];
   const finished = runIn(tx, level, participant, async (transaction) => {
     begun.resolve(transaction);
     if (!await ended.promise) throw invalid('the enclosing scope was rolled back');
