@@ -2,9 +2,7 @@
 import os
 import subprocess
 import sys
-import unittest
 
-import grpc
 from test_outcomes import WithServers
 
 PROGRAM = """
@@ -38,7 +36,6 @@ class Forks(WithServers):
     def test_blocking(self) -> None:
         self.fork("Client")
 
-    @unittest.skipUnless(grpc.__version__.startswith("1.51."), "applies to grpcio 1.51")
     def test_fork_support_turned_off(self) -> None:
         self.fork("Client", GRPC_ENABLE_FORK_SUPPORT="0")
 

@@ -11,7 +11,7 @@ from .._transaction.join import JoinCore
 from .._transaction.outgoing import Call
 from .._transaction.testing import TestModeJoin
 from .._transaction.unit import Unit
-from .._values import private, receipts
+from .._values import receipts
 from ..errors import InvalidArgument
 from ..outcome import Result
 
@@ -48,7 +48,7 @@ def must_be_awaited(method: Method) -> Method:
         self._core.operations.add(unawaited)
         return awaited()
 
-    private.mark_async(asynchronous)
+    inspect.markcoroutinefunction(asynchronous)
     return cast(Method, asynchronous)
 
 

@@ -1,6 +1,5 @@
 """Wraps methods of third-party classes. Applications keep using the connection objects and cursors
 that they already have, so a proxy object would not see their calls."""
-import asyncio
 import functools
 import inspect
 import os
@@ -52,7 +51,7 @@ def _install(cls: type, name: str, around: Callable[..., Any]) -> None:
         return around(original, *args, **kwargs)
 
     if is_async(original):
-        private.mark_async(method)
+        inspect.markcoroutinefunction(method)
     set_attribute(cls, name, method)
     _wrapped[cls, name] = method, around
 
@@ -74,10 +73,3 @@ def set_attribute(cls: type, name: str, value: Any) -> None:
 @functools.lru_cache(maxsize=None, typed=True)
 def is_async(function: Callable[..., Any]) -> bool:
     return inspect.iscoroutinefunction(inspect.unwrap(function))
-
-
-def returns_coroutine(function: Any) -> bool:
-    """Also recognizes a marked function. Before Python 3.12, only asyncio knows the mark."""
-    if hasattr(inspect, "markcoroutinefunction"):
-        return inspect.iscoroutinefunction(function)
-    return asyncio.iscoroutinefunction(function)

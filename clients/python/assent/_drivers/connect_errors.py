@@ -1,5 +1,4 @@
 """Recognizes a failed attempt to connect to a server that is down, starting or stopping."""
-import asyncio
 import ssl
 
 from .._generated.database_errors import Phase
@@ -13,6 +12,6 @@ def is_connect_failure(error: BaseException) -> bool:
     if not any(private.raised_in_connect(one, (*LIBRARIES, "aiomysql"))
                for one in unwrapped(error)):
         return False
-    if isinstance(error, (OSError, asyncio.TimeoutError)):
+    if isinstance(error, OSError):
         return not isinstance(error, (ssl.SSLCertVerificationError, PermissionError))
     return is_database_error(error) and Diagnosis(error, Phase.CONNECT).retryable

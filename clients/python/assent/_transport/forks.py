@@ -23,20 +23,12 @@ def check(asynchronous: bool, blocking_channel: Callable[[], Any]) -> None:
     global _first_user
     _first_user = _first_user or os.getpid()
     poller_lost = asynchronous and _asyncio_poller_owner not in (0, os.getpid())
-    if poller_lost or not (_first_user == os.getpid() or _survived(blocking_channel)):
+    if poller_lost or not (_first_user == os.getpid() or _calls_return(blocking_channel)):
         raise Unavailable(
             f"grpcio {grpc.__version__} does not work after a fork of a process that has used it. "
             "Make no Assent call before the fork (creating a client is safe), or start workers "
             "without fork: omit gunicorn's --preload, or use multiprocessing's 'spawn'",
             retryable=False)
-
-
-def _survived(blocking_channel: Callable[[], Any]) -> bool:
-    if not grpc.__version__.startswith("1.51."):
-        return _calls_return(blocking_channel)
-    # It works if its fork handlers are on. Otherwise even the probe can abort the process.
-    setting = os.environ.get("GRPC_ENABLE_FORK_SUPPORT", "1")
-    return setting.lower() not in ("0", "f", "false", "n", "no")
 
 
 def _calls_return(blocking_channel: Callable[[], Any]) -> bool:

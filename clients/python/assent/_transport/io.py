@@ -10,7 +10,6 @@ import itertools
 import os
 import select
 import socket
-import sys
 import threading
 import time
 import types
@@ -287,20 +286,6 @@ class _AsyncParts:
         self._call.cancel()
 
 
-class _LazyLock:
-    """Python 3.9 binds an asyncio.Lock to the event loop of the code that creates it."""
-
-    _lock: asyncio.Lock
-
-    async def __aenter__(self) -> None:
-        if not hasattr(self, "_lock"):
-            self._lock = asyncio.Lock()
-        await self._lock.acquire()
-
-    async def __aexit__(self, *_: object) -> None:
-        self._lock.release()
-
-
 @functools.cache
 def _driver_threads(_pid: int) -> ThreadPoolExecutor:
     """It starts a thread only if none is idle, so a forked child needs its own."""
@@ -362,8 +347,6 @@ class AsyncIo:
         await asyncio.sleep(seconds)
 
     def lock(self) -> AsyncContextManager[Any]:
-        if sys.version_info < (3, 10):
-            return _LazyLock()
         return asyncio.Lock()
 
     async def together(self, steps: List[Coroutine[Any, Any, T]],

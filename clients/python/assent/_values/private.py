@@ -161,14 +161,6 @@ def is_grpc_aio_poller(thread: threading.Thread) -> bool:
     return getattr(getattr(thread, "_target", None), "__name__", "") == "_poll_wrapper"
 
 
-def mark_async(function: Any) -> None:
-    """Lets introspection recognize a plain function that returns a coroutine."""
-    if hasattr(inspect, "markcoroutinefunction"):
-        inspect.markcoroutinefunction(function)
-    else:
-        function._is_coroutine = vars(asyncio.coroutines)["_is_coroutine"]
-
-
 def set_on_extension_type(cls: type, name: str, method: Any) -> None:
     """For psycopg2, whose C types reject setattr and offer no hook for commit() or rollback().
     Does what an extension module would do: updates tp_dict and calls PyType_Modified."""

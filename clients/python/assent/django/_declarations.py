@@ -1,8 +1,8 @@
 """Declares the views whose atomic requests may include several databases or services."""
 import functools
+import inspect
 from typing import Any, Callable, TypeVar, cast
 
-from .._branch.patching import returns_coroutine
 from .._integrations.django.rules import declare_distributed
 from ..errors import InvalidArgument
 
@@ -18,7 +18,7 @@ def distributed(view: View) -> View:
     if isinstance(view, type):
         setattr(view, _MARK, True)
         return cast(View, view)
-    if returns_coroutine(view):  # Django has no atomic requests for it.
+    if inspect.iscoroutinefunction(view):  # Django has no atomic requests for it.
         return view
 
     @functools.wraps(view)

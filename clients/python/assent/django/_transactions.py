@@ -6,7 +6,6 @@ from typing import Any, Callable, Dict, Iterator, List, Optional, TypeVar, cast,
 
 from .._branch import moments
 from .._branch import scope as context
-from .._branch.patching import returns_coroutine
 from .._integrations.django.backend import ScopeMixin
 from .._integrations.django.rules import Rules, declare_distributed
 from .._integrations.django.scope import (belongs_to_thread, enter_atomic, require_autocommit,
@@ -167,7 +166,7 @@ class Atomic:
         self._open.pop().__exit__(*error)
 
     def __call__(self, function: Function) -> Function:
-        if (returns_coroutine(function) or inspect.isgeneratorfunction(function) or
+        if (inspect.iscoroutinefunction(function) or inspect.isgeneratorfunction(function) or
                 inspect.isasyncgenfunction(function)):
             raise InvalidArgument(f"{function!r} would run after the transaction has ended: "
                                   "decorate a plain function, and call it with sync_to_async")

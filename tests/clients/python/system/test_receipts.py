@@ -257,7 +257,7 @@ class Receipts(WithServers):
             async with httpx.AsyncClient(verify=False) as client:
                 task = asyncio.ensure_future(client.post(self.at("slow")))
                 await asyncio.to_thread(self.service.arrived.wait, HANG_TIMEOUT)
-                with self.assertRaises(asyncio.TimeoutError) as raised:
+                with self.assertRaises(TimeoutError) as raised:
                     await asyncio.wait_for(task, 0.001)
             return raised.exception
 
@@ -282,7 +282,7 @@ class Receipts(WithServers):
         async def cancelled() -> None:
             task = asyncio.ensure_future(asyncio.to_thread(requests.post, self.at(f"{WROTE}&slow")))
             await asyncio.to_thread(self.service.arrived.wait, HANG_TIMEOUT)
-            with self.assertRaises(asyncio.TimeoutError):
+            with self.assertRaises(TimeoutError):
                 await asyncio.wait_for(task, 0.001)
             self.service.proceed.set()
 

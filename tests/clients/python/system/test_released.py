@@ -20,12 +20,9 @@ HERE = Path(__file__).parent
 
 class WithRelease(EntriesTest):
     release = "83dad9e"
-    minimum_python = (3, 9)
 
     def setUp(self) -> None:
         super().setUp()
-        if sys.version_info < self.minimum_python:
-            self.skipTest(f"release {self.release} can't be imported on this Python version")
         git = ["git", "-C", str(HERE.parents[3])]
         if subprocess.run([*git, "cat-file", "-e", self.release], capture_output=True).returncode:
             self.skipTest(f"commit {self.release} is not in this clone")
@@ -94,7 +91,6 @@ class Released(WithRelease):
 
 class BeforePromotion(Released):
     release = "b9a1a7c"
-    minimum_python = (3, 11)
 
 
 class BeforeTrackedJoins(Released):

@@ -1,6 +1,5 @@
 """SQLAlchemy on both databases, with passed connections and with registered engines."""
 import asyncio
-import logging
 import gc
 import unittest
 from concurrent.futures import ThreadPoolExecutor
@@ -200,10 +199,8 @@ class Registered(WithEngines):
             raise ZeroDivisionError
         self.session.commit()
         self.assert_kept("", "")
-        with self.assertLogs(level="WARNING") as logs, self.client.transaction():
-            logging.warning("only this")  # Python 3.9 has no assertNoLogs.
+        with self.assertNoLogs(level="WARNING"), self.client.transaction():
             self.existing_code()
-        self.assertEqual(logs.output, ["WARNING:root:only this"])
         self.assert_kept("a b c", "a b c")
 
     def test_manual(self) -> None:

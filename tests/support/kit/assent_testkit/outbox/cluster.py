@@ -2,6 +2,7 @@
 destination `events`, and the service that `service_of` names."""
 import os
 import shutil
+import tomllib
 from contextlib import closing
 from pathlib import Path
 from typing import Any, Dict, List, Mapping, Optional, Sequence
@@ -116,8 +117,6 @@ class OutboxCluster(Testbed):
         """Until they have announced all their resources and services. After a slow probe an agent
         connects again, which fails the outbox commands in flight. `or_refused` accepts services
         that lack their outbox."""
-        import tomllib  # Needs Python 3.11, unlike the rest of the kit.
-
         def known(node: Daemon, agent: Daemon) -> bool:
             status, tables = node.call("root", "GetStatus"), tomllib.loads(agent.tables)
             names = {name for one in status.agents if one.agent_id == agent.name
