@@ -55,9 +55,9 @@ class ChartTest(unittest.TestCase):
                      "image.pullSecrets={registry}", "agents.orders.imageTag=old"]
 
         def comparable(chart: Path, settings: list[str]) -> Object:
-            objects = render("image.tag=same", *settings, values=released_values(), chart=chart)
-            text = re.sub(r"assentd-policy-\w{8}", "assentd-policy", json.dumps(objects))
-            objects = json.loads(text)
+            rendered = render("image.tag=same", *settings, values=released_values(), chart=chart)
+            text = re.sub(r"assentd-policy-\w{8}", "assentd-policy", json.dumps(rendered))
+            objects: Object = json.loads(text)
             objects.get("ConfigMap/assentd-raft", {"data": {}})["data"].pop("node", None)
             del objects["StatefulSet/orders-agent"]["spec"]["template"]["spec"]["containers"][0][
                 "readinessProbe"]["exec"]

@@ -185,6 +185,7 @@ class KilledService(_HeldJoin):
         other = PG if resource == MY else MY
         url, mariadb = shared().postgresql, shared().mariadb
         port = mariadb["port"] if resource == MY else urlsplit(url).port
+        assert port is not None
         tap = self.enterContext(closing(Wiretap(port)))
         tapped: Dict[str, Any] = (
             {"mariadb": {**mariadb, "port": tap.port}} if resource == MY else

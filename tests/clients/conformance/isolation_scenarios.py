@@ -11,7 +11,8 @@ class Serializable(Scenario):
     def setUp(self) -> None:
         super().setUp()
         self.needs("serializable")
-        self.own, self.op = (BOTH, "query") if self.variant == "own" else ((), "execute")
+        self.own = BOTH if self.variant == "own" else ()
+        self.op = "query" if self.own else "execute"
 
     def test_write_skew_across_databases_aborts_one(self) -> None:
         # Each reads what the other writes, but neither database sees a cycle.

@@ -13,7 +13,8 @@ class Joins(Scenario):
 
     def setUp(self) -> None:
         super().setUp()
-        self.own, self.op = (BOTH, "query") if self.variant == "own" else ((), "execute")
+        self.own = BOTH if self.variant == "own" else ()
+        self.op = "query" if self.own else "execute"
 
     def half_done(self, **settings: int) -> Tuple[Driver, Driver]:
         """A caller that has written a, and a service that has written b and has yet to write c."""

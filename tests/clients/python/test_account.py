@@ -41,11 +41,12 @@ class Caller:
         self.failures.append(error)
 
 
-@pytest.mark.parametrize("status, flags, obstacle, kept, acknowledged", [  # type: ignore[misc]
-    (200, "effects", "", 1, 0), (409, "", "", 1, 0), (303, "effects", "", 1, 0),
-    (307, None, "", 0, 1), (404, "undone", UNHANDLED, 0, 0), (200, "undone", UNHANDLED, 0, 0),
-    (502, None, UNHANDLED, 0, 0), (200, None, "without a receipt", 0, 0),
-    (304, None, "without a receipt", 0, 0)])
+@pytest.mark.parametrize(  # type: ignore[untyped-decorator]
+    "status, flags, obstacle, kept, acknowledged",
+    [(200, "effects", "", 1, 0), (409, "", "", 1, 0), (303, "effects", "", 1, 0),
+     (307, None, "", 0, 1), (404, "undone", UNHANDLED, 0, 0), (200, "undone", UNHANDLED, 0, 0),
+     (502, None, UNHANDLED, 0, 0), (200, None, "without a receipt", 0, 0),
+     (304, None, "without a receipt", 0, 0)])
 def test_reply(status: int, flags: Optional[str], obstacle: str, kept: int,
                acknowledged: int) -> None:
     account = Account()
@@ -227,7 +228,7 @@ class ByHand(WithServers):
         self.assertEqual(self.coordinator.requests("Commit")[0].account.receipts, ["j1"])
 
 
-@pytest.mark.parametrize("failure, retryable", [  # type: ignore[misc]
+@pytest.mark.parametrize("failure, retryable", [  # type: ignore[untyped-decorator]
     (None, False), (aborted("a duplicate key"), False), (transient("a lock timeout"), True)])
 def test_rollback_across_a_call_is_as_transient_as_its_cause(failure: Optional[assent.Aborted],
                                                              retryable: bool) -> None:

@@ -44,6 +44,7 @@ class Batches(WithServers):
         self.assertRaisesRegex(assent.InvalidArgument, "too old", self.client.batch, WORK)
 
     def test_invalid_statements_are_not_sent(self) -> None:
+        statements: object
         for statements in ([], "SELECT 1", WORK * 101, [("pg",)], [("pg", "SELECT %s", 1)],
                            [("pg", "SELECT 1", [], -1)], [("pg", "x" * (1 << 20))]):
             self.assertRaises(assent.InvalidArgument, self.client.batch, statements)

@@ -357,7 +357,7 @@ class Beginning(WithServers):
         for options, words in (({"timeout": -1}, "timeout is -1"), ({"label": "ü" * 65}, "130 byt"),
                                ({"protocol": "4pc"}, "'2pc' or '3pc'")):
             with self.assertRaisesRegex(assent.InvalidArgument, words):
-                self.client.transaction(**options)  # type: ignore[arg-type]
+                self.client.transaction(**options)
         for address in ("", "host", "host:", "host:0", "host:99999", "::1:7400", "unix:"):
             with self.assertRaisesRegex(ValueError, "coordinators: .*use HOST:PORT"):
                 assent.Client(address)
@@ -384,6 +384,7 @@ class Beginning(WithServers):
     def test_wrong_isolation_arguments(self) -> None:
         for level in ("snapshot", "repeatable read", ""):
             self.assertRaises(assent.InvalidArgument, self.client.transaction, isolation=level)
+        resources: object
         for resources in ([], "pg"):
             self.assertRaises(assent.InvalidArgument, self.client.snapshot, resources)
 
@@ -522,7 +523,7 @@ class Asyncio(WithServers):
                 begun = asyncio.Event()
                 working = asyncio.ensure_future(self.cancelled(client, begun))
                 await asyncio.wait_for(begun.wait(), HANG_TIMEOUT)
-                with self.assertRaises(asyncio.TimeoutError):
+                with self.assertRaises(TimeoutError):
                     await asyncio.wait_for(working, 0.1)
                 self.assertEqual(self.asked()[-1], "Rollback")
 

@@ -212,7 +212,7 @@ class OwnConnections(WithServers):
                                ("a b;remaining-ms=1", "does not begin with a gtrid"),
                                ("a;x=1", "lacks remaining-ms"), ("a;remaining-ms=-1", "86400000")):
             with self.assertRaisesRegex(assent.InvalidArgument, words):
-                self.client.join(carrier)  # type: ignore[arg-type]
+                self.client.join(carrier)
 
     def test_asynchronous_connection_in_a_blocking_client(self) -> None:
         async def execute(sql: str) -> None:
@@ -238,7 +238,7 @@ class OwnConnections(WithServers):
                 tx = await client.transaction(connections={"my": session}).begin()
                 committing = asyncio.ensure_future(tx.commit())
                 await asyncio.wait_for(preparing.wait(), HANG_TIMEOUT)
-                with self.assertRaises(asyncio.TimeoutError):
+                with self.assertRaises(TimeoutError):
                     await asyncio.wait_for(committing, 0.1)
 
         asyncio.run(main())

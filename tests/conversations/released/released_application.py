@@ -70,7 +70,7 @@ def record(hook: str) -> None:
 
 
 def items(request: Any, id: str = "") -> Any:
-    body = {"op": "read", "id": id} if id else json.loads(request.body)
+    body: Json = {"op": "read", "id": id} if id else json.loads(request.body)
     try:
         with transaction.atomic():
             balance = apply(body["op"], body["id"], body.get("amount", 0))

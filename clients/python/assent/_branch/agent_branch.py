@@ -167,11 +167,11 @@ class AgentBranch:
         if self._request.gid:
             self._request.remaining_ms = max(int(1000 * left(place.deadline)), 1)
         try:
-            reply: wire.OpenReply
-            self._server, reply = await place.agents.first(
+            self._server, answer = await place.agents.first(
                 place.resource, "Open", self._request, place.deadline)
         except AgentFailed as failed:
             raise explain(failed, place.gtrid, place.resource) from failed
+        reply: wire.OpenReply = answer
         self._gid = reply.gid
         self._next_seq = 2 if statements else 1
         return reply

@@ -108,9 +108,8 @@ class Drivers(unittest.TestCase):
     def test_commit_by_hand_is_refused(self) -> None:
         before = self.count()
         my = self.cluster.connect_mariadb()
-        for pg, resource, connection in (
-                (psycopg.connect(self.cluster.postgresql), "bank_pg", None), (None, "bank_my", my)):
-            connection = connection or pg
+        pg = psycopg.connect(self.cluster.postgresql)
+        for resource, connection in (("bank_pg", pg), ("bank_my", my)):
             with self.assertRaises((assent.InvalidArgument, pymysql.Error)):
                 with self.client.transaction(connections={resource: connection}):
                     run_with_cursor(connection)

@@ -173,8 +173,9 @@ class Sessions(CallsTest, SessionsTest):
                 write(session, Order(v="a"))
                 await asyncio.to_thread(session.commit)
 
-        for main in (lambda: roll_back(True), lambda: roll_back(False), commit_in_a_job):
-            asyncio.run(main())
+        asyncio.run(roll_back(True))
+        asyncio.run(roll_back(False))
+        asyncio.run(commit_in_a_job())
         self.assertEqual(sorted(self.service.seen), [("False", ""), ("True", ""), ("hook", "")])
 
     def test_hooks_call_separately(self) -> None:

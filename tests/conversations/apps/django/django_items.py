@@ -53,7 +53,7 @@ class Item(models.Model):  # type: ignore[misc]
 
 @assent.django.distributed
 def items(request: Any, name: str = "") -> Any:
-    asked = {"op": "read", "id": name} if name else json.loads(request.body)
+    asked: Json = {"op": "read", "id": name} if name else json.loads(request.body)
     if asked["op"] == "create":
         item = Item.objects.create(id=asked["id"], balance=asked["amount"])
     else:

@@ -19,7 +19,7 @@ application.wsgi_app = assent.wsgi.Middleware(application.wsgi_app, client)
 
 
 def items(name: str = "") -> Json:
-    asked = {"op": "read", "id": name} if name else flask.request.get_json()
+    asked: Json = {"op": "read", "id": name} if name else flask.request.get_json()
     with Session.begin() as session:
         if asked["op"] == "create":
             session.add(item := Item(id=asked["id"], balance=asked["amount"]))

@@ -41,8 +41,8 @@ class WriteGuard:
                                       "independently, because its alias takes no part")
 
     def __call__(self, execute: Any, sql: Any, params: Any, many: bool, context: Any) -> Any:
-        wrapper = self._wrapper
-        if self._allowed(wrapper) or scope.current() is not self.source or not self._refuses(sql):
+        wrapper, source = self._wrapper, self.source
+        if self._allowed(wrapper) or scope.current() is not source or not self._refuses(sql):
             return execute(sql, params, many, context)
         remedy = ("use assent.django.atomic(), and include the alias in `using`"
                   if wrapper.settings_dict.get(RESOURCE) else
