@@ -7,7 +7,7 @@
   <description>Flyway and its drivers</description>
 
   <properties>
-    <flyway.version>11.14.1</flyway.version>
+    <flyway.version>13.15.0</flyway.version>
   </properties>
 
   <dependencies>
@@ -24,7 +24,7 @@
     <dependency>
       <groupId>org.mariadb.jdbc</groupId>
       <artifactId>mariadb-java-client</artifactId>
-      <version>3.5.11</version>
+      <version>4.0.0</version>
     </dependency>
     <dependency>
       <groupId>org.postgresql</groupId>

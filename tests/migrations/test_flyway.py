@@ -33,8 +33,7 @@ class Flyway(unittest.TestCase):
         self.directory = Path(self.enterContext(tempfile.TemporaryDirectory()))
         self.class_path = Path(os.environ["ASSENT_FLYWAY_CLASS_PATH_FILE"]).read_text()
         (self.directory / "Run.java").write_text(PROGRAM)
-        subprocess.run(["javac", "-proc:none", "-cp", self.class_path, self.directory / "Run.java"],
-                       check=True)
+        subprocess.run(["javac", "-cp", self.class_path, self.directory / "Run.java"], check=True)
         (self.directory / "sql").mkdir()
         self.add_migration(1, "orders")
         self.settings, = blocks("properties")

@@ -14,7 +14,7 @@ JAR = ROOT / f"build/java/library/assent-client-{VERSION}.jar"
 GUIDE = (ROOT / "docs/guides/java.md").read_text("utf-8")
 # These options shorten the start.
 JAVA = ("java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC")
-JAVAC = ("javac", "-J-XX:TieredStopAtLevel=1", "-proc:none", "-encoding", "UTF-8")
+JAVAC = ("javac", "-J-XX:TieredStopAtLevel=1")
 
 
 def class_path() -> str:

@@ -8,15 +8,13 @@
 
   <properties>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
-    <!-- Not "release", which hides the driver's sun.misc.Signal. -->
-    <maven.compiler.source>17</maven.compiler.source>
-    <maven.compiler.target>17</maven.compiler.target>
+    <maven.compiler.release>25</maven.compiler.release>
     <assent.target>../../../build/java/newest</assent.target>
     <postgresql.version>42.7.15</postgresql.version>
     <mariadb.version>4.0.0</mariadb.version>
     <mysql.version>26.10.0</mysql.version>
     <hikaricp.version>7.1.0</hikaricp.version>
-    <tomcat.version>11.0.13</tomcat.version>
+    <tomcat.version>11.0.30</tomcat.version>
     <junit.version>6.1.3</junit.version>
   </properties>
 

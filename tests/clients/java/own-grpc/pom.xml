@@ -8,7 +8,7 @@
 
   <properties>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
-    <maven.compiler.release>17</maven.compiler.release>
+    <maven.compiler.release>25</maven.compiler.release>
   </properties>
 
   <dependencyManagement>
@@ -57,9 +57,9 @@
       <plugin>
         <groupId>io.github.ascopes</groupId>
         <artifactId>protobuf-maven-plugin</artifactId>
-        <version>3.10.3</version>
+        <version>5.1.14</version>
         <configuration>
-          <protocVersion>${protobuf.version}</protocVersion>
+          <protoc>${protobuf.version}</protoc>
           <sourceDirectories>
             <sourceDirectory>${project.basedir}/../../../../proto</sourceDirectory>
           </sourceDirectories>
@@ -103,9 +103,9 @@
     <profile>
       <id>newest</id>
       <properties>
-        <grpc.version>1.85.1</grpc.version>
-        <protobuf.version>4.36.2</protobuf.version>
-        <netty.version>4.2.21.Final</netty.version>
+        <grpc.version>1.86.0</grpc.version>
+        <protobuf.version>4.37.1</protobuf.version>
+        <netty.version>4.2.22.Final</netty.version>
       </properties>
     </profile>
     <profile>

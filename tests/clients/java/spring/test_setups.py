@@ -70,6 +70,9 @@ class Setups(transcript.TranscriptTest):
     def test_the_application_need_not_reach_an_agent(self) -> None:
         self.expect("agent unreachable", "", "inner")
 
+    def test_xml_can_name_the_arguments_of_a_constructor(self) -> None:
+        self.expect("agent unreachable, XML", "", "inner")
+
     def test_an_unreachable_server_is_named(self) -> None:
         self.expect_failure("coordinator down", "TransientDataAccessResourceException",
                             f"coordinator {self.closed}")

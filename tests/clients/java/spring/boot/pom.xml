@@ -12,6 +12,10 @@
   <version>0</version>
   <description>A Spring Boot application. test_boot.py adds its version of Boot, and the configuration of the guide.</description>
 
+  <properties>
+    <java.version>25</java.version>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>assent</groupId>

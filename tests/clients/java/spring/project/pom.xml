@@ -8,7 +8,7 @@
 
   <properties>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
-    <maven.compiler.release>17</maven.compiler.release>
+    <maven.compiler.release>25</maven.compiler.release>
     <maven.compiler.parameters>true</maven.compiler.parameters>
   </properties>
 
@@ -82,7 +82,7 @@
     <profile>
       <id>boot-4</id>
       <properties>
-        <spring-boot.version>4.2.0</spring-boot.version>
+        <spring-boot.version>4.2.1</spring-boot.version>
       </properties>
       <dependencyManagement>
         <dependencies>
@@ -136,6 +136,8 @@
     <profile>
       <id>spring-5</id>
       <properties>
+        <!-- Spring 5 can't scan class files of Java 25, such as the entities. -->
+        <maven.compiler.release>21</maven.compiler.release>
         <spring.version>5.3.39</spring.version>
         <hibernate.version>5.6.15.Final</hibernate.version>
         <jta.version>1.3</jta.version>

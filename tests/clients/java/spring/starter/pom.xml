@@ -75,9 +75,9 @@
     <profile>
       <id>boot-4</id>
       <properties>
-        <spring-boot.version>4.2.0</spring-boot.version>
-        <spring-cloud.version>5.1.0</spring-cloud.version>
-        <feign.version>13.17</feign.version>
+        <spring-boot.version>4.2.1</spring-boot.version>
+        <spring-cloud.version>5.1.1</spring-cloud.version>
+        <feign.version>13.18</feign.version>
         <circuit-breaker.version>5.1.0</circuit-breaker.version>
         <resilience4j.version>2.4.0</resilience4j.version>
         <jetty-reactive.version>4.1.5</jetty-reactive.version>

@@ -13,6 +13,7 @@ import com.zaxxer.hikari.HikariDataSource;
 import java.time.Duration;
 import java.util.Objects;
 import javax.sql.DataSource;
+import org.springframework.context.support.GenericXmlApplicationContext;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.transaction.jta.JtaTransactionManager;
 import org.springframework.transaction.support.TransactionTemplate;
@@ -41,6 +42,11 @@ public class OutageCases implements Cases {
   public void addTo(Transcript transcript) {
     transcript.add("coordinator down", c -> writeWith(c, new ClientOptions().coordinators(closed)));
     transcript.add("agent unreachable", c -> writeWith(c, new ClientOptions().agents(closed)));
+    transcript.add("agent unreachable, XML", c -> {
+      try (var context = new GenericXmlApplicationContext("client.xml")) {
+        writeWith(c, context.getBean(AssentClient.class));
+      }
+    });
     transcript.add("database down", this::writeToClosedPort);
     transcript.add("postgresql connection lost", c -> methods.required(() -> {
       c.write("inner");
@@ -59,13 +65,17 @@ public class OutageCases implements Cases {
     Timeouts usual = Timeouts.DEFAULT;
     options.timeouts(new Timeouts(usual.attempt(), retry, retry, usual.commit(), retry));
     try (AssentClient client = new AssentClient(options)) {
-      AssentTransactionManager jta = new AssentTransactionManager(client);
-      new TransactionTemplate(new JtaTransactionManager(jta, jta)).execute(status -> {
-        c.write(new JdbcTemplate(new AssentDataSource(client, "bank_pg", postgresqlPool)), "inner");
-        c.write(new JdbcTemplate(new AssentDataSource(client, "bank_my", mariadbPool)), "inner");
-        return null;
-      });
+      writeWith(c, client);
     }
+  }
+
+  private void writeWith(Case c, AssentClient client) {
+    AssentTransactionManager jta = new AssentTransactionManager(client);
+    new TransactionTemplate(new JtaTransactionManager(jta, jta)).execute(status -> {
+      c.write(new JdbcTemplate(new AssentDataSource(client, "bank_pg", postgresqlPool)), "inner");
+      c.write(new JdbcTemplate(new AssentDataSource(client, "bank_my", mariadbPool)), "inner");
+      return null;
+    });
   }
 
   private void writeToClosedPort(Case c) throws Exception {
