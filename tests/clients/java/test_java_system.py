@@ -1,12 +1,11 @@
 """Starts the servers for the JUnit tests in system/, which report their own results."""
 import functools
 import os
-import re
 import subprocess
 import unittest
 from contextlib import ExitStack, closing
 from pathlib import Path
-from typing import Dict, Optional
+from typing import Dict
 
 from assent_testkit.certificates import Authority, Certificate
 from assent_testkit.cluster import Cluster, shared
@@ -64,14 +63,6 @@ def direct_tls_servers(bed: Testbed) -> Dict[str, str]:
     return variables
 
 
-def java_with_virtual_threads() -> Optional[Path]:
-    for release in Path("/usr/lib/jvm").glob("*/release"):
-        version = re.search(r'^JAVA_VERSION="(\d+)', release.read_text("utf-8"), re.M)
-        if version and int(version[1]) >= 21:
-            return release.parent / "bin/java"
-    return None
-
-
 class System(unittest.TestCase):
     def junit(self, classes: str, environment: Dict[str, str]) -> None:
         chosen = os.environ.get("ASSENT_JAVA_CLASSES", ".*")
@@ -80,16 +71,10 @@ class System(unittest.TestCase):
         self.assertEqual(ran.returncode, 0)
 
     def test_on_databases(self) -> None:
-        skipped = "Policy|Publish|Standby|VirtualThread"
+        skipped = "Policy|Publish|Standby"
         if "ASSENT_TEST_MYSQL" in os.environ:  # ShortPathTest counts on MariaDB's own votes.
             skipped += "|ShortPath|Trace|Filter"
         self.junit(f"(?!{skipped}).*Test", servers())
-
-    def test_on_virtual_threads(self) -> None:
-        java = java_with_virtual_threads()
-        if not java:
-            self.skipTest("/usr/lib/jvm has no Java 21 or later")
-        self.junit("VirtualThreadTest", {**servers(), "ASSENT_JAVA": str(java)})
 
     def test_publishing(self) -> None:
         with with_outboxes(mysql="ASSENT_TEST_MYSQL" in os.environ) as cluster:

@@ -5,7 +5,7 @@ import javax.sql.DataSource;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Needs Java 21 at run time. An interrupt closes the socket that a virtual thread is using. */
+/** An interrupt closes the socket that a virtual thread is using. */
 final class VirtualThreadTest extends Bank {
   @ParameterizedTest
   @CsvSource({"PREPARE TRANSACTION, false", "COMMIT PREPARED, false", "assent.run, true"})
@@ -22,7 +22,7 @@ final class VirtualThreadTest extends Bank {
       manager.commit();
       return Thread.interrupted();
     });
-    Thread.class.getMethod("startVirtualThread", Runnable.class).invoke(null, work);
+    Thread.startVirtualThread(work);
     assertTrue(work.get());
     assertKept("a", alone ? "" : "a");
   }

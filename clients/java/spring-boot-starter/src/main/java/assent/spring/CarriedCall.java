@@ -75,7 +75,7 @@ final class CarriedCall implements AutoCloseable {
   }
 
   private Account.Entry last() {
-    return requests.get(requests.size() - 1);
+    return requests.getLast();
   }
 
   /** Whether a collected request needs {@link #noteReply}. */

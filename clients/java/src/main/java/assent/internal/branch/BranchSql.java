@@ -36,7 +36,7 @@ abstract sealed class BranchSql permits PostgresqlBranchSql, XaBranchSql {
     }
 
     List<String> lastRow() {
-      return rows.isEmpty() ? List.of() : rows.get(rows.size() - 1);
+      return rows.isEmpty() ? List.of() : rows.getLast();
     }
 
     private static String valueOf(List<String> row) {

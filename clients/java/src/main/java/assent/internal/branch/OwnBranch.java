@@ -256,7 +256,7 @@ public final class OwnBranch {
       for (String text : texts) {
         admitted.add(guard.screen(text, sql.dialectOf(text, guard.isSerializable()),
             rewritable));
-        needsMarker |= admitted.get(admitted.size() - 1).needsMarker();
+        needsMarker |= admitted.getLast().needsMarker();
       }
       sql.checkStillOpen();
       if (needsMarker) {

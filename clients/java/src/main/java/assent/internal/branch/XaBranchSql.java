@@ -113,7 +113,7 @@ final class XaBranchSql extends BranchSql {
       checkPrimary();
     }
     prepareSent = true;
-    run(prepare.get(prepare.size() - 1));
+    run(prepare.getLast());
     verifiable = hasMark;
     // MariaDB's single statement checks the mark. On MySQL only the position's query does.
     if (hasMark && (readsPosition() ? readPosition() : prepare.size() == 1)) {

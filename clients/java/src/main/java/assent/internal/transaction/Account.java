@@ -147,7 +147,7 @@ public final class Account {
   }
 
   synchronized Optional<Entry> lastEnded() {
-    return ended.isEmpty() ? Optional.empty() : Optional.of(ended.get(ended.size() - 1));
+    return ended.isEmpty() ? Optional.empty() : Optional.of(ended.getLast());
   }
 
   synchronized boolean isEmpty() {

@@ -2,7 +2,6 @@ package assent.internal.transport;
 
 import static java.util.concurrent.TimeUnit.NANOSECONDS;
 
-import java.lang.reflect.Method;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -14,26 +13,17 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ThreadFactory;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
 
 /** A client's threads. They are daemons, and so do not keep the JVM alive. */
 public final class Background implements AutoCloseable {
   public static final System.Logger LOG = System.getLogger("assent");
-
-  /** Null before Java 21. */
-  private static final Method IS_VIRTUAL = Stream.of(Thread.class.getMethods())
-      .filter(method -> method.getName().equals("isVirtual")).findAny().orElse(null);
 
   private final ScheduledExecutorService timer =
       Executors.newSingleThreadScheduledExecutor(daemons("assent-timer"));
   private final ExecutorService workers = Executors.newCachedThreadPool(daemons("assent-worker"));
 
   private static ThreadFactory daemons(String name) {
-    return task -> {
-      Thread thread = new Thread(null, task, name, 0, false);
-      thread.setDaemon(true);
-      return thread;
-    };
+    return Thread.ofPlatform().name(name).daemon().inheritInheritableThreadLocals(false).factory();
   }
 
   /** Runs a task, which may block, after the delay. Does nothing once closed. */
@@ -72,7 +62,7 @@ public final class Background implements AutoCloseable {
    * close the socket that it is using.
    */
   public void onPlatformThread(Runnable task) {
-    if (!isVirtualThread()) {
+    if (!Thread.currentThread().isVirtual()) {
       task.run();
       return;
     }
@@ -88,14 +78,6 @@ public final class Background implements AutoCloseable {
         throw error;
       }
       throw e.getCause() instanceof RuntimeException cause ? cause : e;
-    }
-  }
-
-  private static boolean isVirtualThread() {
-    try {
-      return IS_VIRTUAL != null && (boolean) IS_VIRTUAL.invoke(Thread.currentThread());
-    } catch (ReflectiveOperationException e) {
-      throw new AssertionError(e);
     }
   }
 

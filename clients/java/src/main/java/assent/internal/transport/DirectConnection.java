@@ -111,9 +111,8 @@ final class DirectConnection implements AutoCloseable {
     byte[] bytes = new byte[size];
     boolean pinged = false;
     for (int have = 0; have < size;) {
-      long silence = (pinged ? Server.PING_TIMEOUT : Server.PING_AFTER).toMillis();
-      socket.setSoTimeout(
-          (int) Math.max(1, Math.min(silence, deadline.timeRemaining(MILLISECONDS) + 1)));
+      int silence = (int) (pinged ? Server.PING_TIMEOUT : Server.PING_AFTER).toMillis();
+      socket.setSoTimeout(Math.clamp(deadline.timeRemaining(MILLISECONDS) + 1, 1, silence));
       try {
         int got = input.read(bytes, have, size - have);
         if (got < 0) {

@@ -53,45 +53,37 @@ public final class Parameters {
 
   private static Value.Builder value(String name, Object value, boolean postgresql) {
     Value.Builder wire = Value.newBuilder();
-    if (value == null) {
-      return wire;
-    } else if (value instanceof Boolean flag) {
-      return wire.setBoolean(flag);
-    } else if (value instanceof Long || value instanceof Integer || value instanceof Short
-        || value instanceof Byte) {
-      return wire.setInteger(((Number) value).longValue());
-    } else if (value instanceof Double || value instanceof Float) {
-      return wire.setReal(((Number) value).doubleValue());
-    } else if (value instanceof BigInteger integer) {
-      return value(name, new BigDecimal(integer), postgresql);
-    } else if (value instanceof BigDecimal decimal) {
-      if (decimal.precision() + Math.abs((long) decimal.scale()) > DIGITS_MAX) {
-        throw new InvalidRequestException(name + " has over " + DIGITS_MAX + " digits: round it");
+    return switch (value) {
+      case null -> wire;
+      case Boolean flag -> wire.setBoolean(flag);
+      case Long _, Integer _, Short _, Byte _ -> wire.setInteger(((Number) value).longValue());
+      case Double _, Float _ -> wire.setReal(((Number) value).doubleValue());
+      case BigInteger integer -> value(name, new BigDecimal(integer), postgresql);
+      case BigDecimal decimal -> {
+        if (decimal.precision() + Math.abs((long) decimal.scale()) > DIGITS_MAX) {
+          throw new InvalidRequestException(name + " has over " + DIGITS_MAX + " digits: round it");
+        }
+        yield wire.setText(decimal.toPlainString()).setDecimal(true);
       }
-      return wire.setText(decimal.toPlainString()).setDecimal(true);
-    } else if (value instanceof byte[] bytes) {
-      return wire.setBlob(ByteString.copyFrom(bytes));
-    }
-    return wire.setText(Checks.unicode(name, text(name, value, postgresql)));
+      case byte[] bytes -> wire.setBlob(ByteString.copyFrom(bytes));
+      default -> wire.setText(Checks.unicode(name, text(name, value, postgresql)));
+    };
   }
 
   private static String text(String name, Object value, boolean postgresql) {
-    if (value instanceof CharSequence || value instanceof Character || value instanceof UUID
-        || value instanceof LocalDate) {
-      return value.toString();
-    } else if (value instanceof LocalTime time) {
-      return DateTimeFormatter.ISO_LOCAL_TIME.format(time);
-    } else if (value instanceof LocalDateTime time) {
-      return DateTimeFormatter.ISO_LOCAL_DATE_TIME.format(time).replace('T', ' ');
-    } else if (!(value instanceof OffsetDateTime || value instanceof Instant)) {
-      throw new InvalidRequestException(
+    return switch (value) {
+      case CharSequence _, Character _, UUID _, LocalDate _ -> value.toString();
+      case LocalTime time -> DateTimeFormatter.ISO_LOCAL_TIME.format(time);
+      case LocalDateTime time ->
+          DateTimeFormatter.ISO_LOCAL_DATE_TIME.format(time).replace('T', ' ');
+      case OffsetDateTime _, Instant _ when !postgresql -> throw new InvalidRequestException(
+          name + " is " + value + ", but MariaDB and MySQL store no time zone: "
+          + "pass a LocalDateTime in the column's time zone");
+      case OffsetDateTime time -> DateTimeFormatter.ISO_OFFSET_DATE_TIME.format(time);
+      case Instant time -> time.toString();
+      default -> throw new InvalidRequestException(
           name + " is a " + value.getClass().getName() + ", for which "
           + "no database type is known: pass a String, a number, byte[] or a java.time value");
-    } else if (!postgresql) {
-      throw new InvalidRequestException(name + " is " + value + ", but MariaDB and MySQL store no "
-          + "time zone: pass a LocalDateTime in the column's time zone");
-    }
-    return value instanceof OffsetDateTime time
-        ? DateTimeFormatter.ISO_OFFSET_DATE_TIME.format(time) : value.toString();
+    };
   }
 }

@@ -128,7 +128,7 @@ public final class Screening {
     boolean inFunction = false; // In BEGIN ATOMIC ... END, a semicolon ends no statement.
     for (Lexer lexer = new Lexer(sql, dialect); lexer.next();) {
       String token = lexer.token().toUpperCase(Locale.ROOT);
-      String previous = words.isEmpty() ? "" : words.get(words.size() - 1);
+      String previous = words.isEmpty() ? "" : words.getLast();
       if (token.equals("ATOMIC") && previous.equals("BEGIN") && words.size() > 4
           && ROUTINE.matcher(String.join(" ", words.subList(0, 4))).lookingAt()) {
         inFunction = true;
@@ -174,7 +174,7 @@ public final class Screening {
   }
 
   private static String savepointOf(List<String> words) {
-    return words.get(words.size() - 1).replaceAll("^[\"`]|[\"`]$", "");
+    return words.getLast().replaceAll("^[\"`]|[\"`]$", "");
   }
 
   /** Finds the reads that the database's SERIALIZABLE does not track, as the agents do. */
