@@ -1,7 +1,7 @@
 // The generator of the gRPC reference.
 module assent.example/assent.git/docs/site
 
-go 1.26.0
+go 1.27
 
 tool github.com/pseudomuto/protoc-gen-doc/cmd/protoc-gen-doc
 

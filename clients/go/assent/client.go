@@ -80,7 +80,7 @@ func NewClient(config Config) (*Client, error) {
 	c.heldSessions.Max, c.heldSessions.Timeout = config.HeldSessionsMax, config.Timeouts.Hold
 	c.heldSessions.Closing, c.stopHolding = context.WithCancel(context.Background())
 	c.parkings.Stopping, c.stopParking = context.WithCancel(context.Background())
-	c.parkingSetup = own.Parking{LockTimeout: timing.Max(config.JoinLockTimeout, 0), Restored: config.TenantSettings,
+	c.parkingSetup = own.Parking{LockTimeout: max(config.JoinLockTimeout, 0), Restored: config.TenantSettings,
 		Tenant: config.Tenant}
 	c.coordinators = transport.NewCoordinators(&transport.Dialer{TLS: config.TLS, Logf: c.logf, Options: config.DialOptions},
 		config.Coordinators, config.Timeouts.Attempt, c.ahead.ExpireAll)
@@ -118,7 +118,7 @@ func (c *Client) Close() {
 
 // closeParkings gives the callers a moment to commit. The holders then prepare early, or abort.
 func (c *Client) closeParkings() {
-	c.holders.Drain(timing.Min(c.config.Timeouts.Hold, callbackWaitMax))
+	c.holders.Drain(min(c.config.Timeouts.Hold, callbackWaitMax))
 	c.stopParking()
 	for _, gtrid := range c.holders.Drain(c.config.Timeouts.Rollback) {
 		c.logf("transaction %s: the client is closing before it has ended the sessions of that transaction's calls", gtrid)
@@ -166,5 +166,5 @@ func randomID() uint64 {
 
 // cleanupContext is for statements that must run although the caller's context may have ended.
 func cleanupContext(ctx context.Context, timeout time.Duration) (context.Context, context.CancelFunc) {
-	return context.WithTimeout(timing.Detach(ctx), timeout)
+	return context.WithTimeout(context.WithoutCancel(ctx), timeout)
 }

@@ -10,7 +10,6 @@ import (
 
 	"assent.example/assent.git/clients/go/internal/transport"
 	"assent.example/assent.git/clients/go/internal/values"
-	"assent.example/assent.git/clients/go/internal/values/timing"
 	"google.golang.org/grpc"
 )
 
@@ -160,7 +159,7 @@ func (c *Config) completeService() error {
 		}
 	}
 	return firstError(checkText("Service", c.Service, serviceBytesMax),
-		checkDuration("JoinLockTimeout", timing.Max(c.JoinLockTimeout, 0), lockTimeoutMax))
+		checkDuration("JoinLockTimeout", max(c.JoinLockTimeout, 0), lockTimeoutMax))
 }
 
 // fallbackAgents returns the default agent if the completed configuration has no agents.

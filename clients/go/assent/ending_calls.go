@@ -7,7 +7,6 @@ import (
 	pb "assent.example/assent.git/clients/go/assentv1"
 	"assent.example/assent.git/clients/go/internal/transaction"
 	"assent.example/assent.git/clients/go/internal/transport"
-	"assent.example/assent.git/clients/go/internal/values/timing"
 )
 
 // abortWaitMax limits the retries of Rollback once the caller's context has ended.
@@ -66,7 +65,7 @@ func (t *attempt) sendSeal() {
 // sendRollback outlasts the caller's context, but then only briefly.
 func (tx *Tx) sendRollback(local pb.LocalCommit, retryFor time.Duration) (*pb.RollbackReply, *transport.Failure) {
 	if tx.caller.Err() != nil {
-		retryFor = timing.Min(retryFor, abortWaitMax)
+		retryFor = min(retryFor, abortWaitMax)
 	}
 	reply := &pb.RollbackReply{}
 	return reply, tx.client.coordinators.Do(tx.client.background, transport.Call{Method: "TransactionService/Rollback",

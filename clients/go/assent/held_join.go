@@ -132,7 +132,7 @@ func (j *join) logUnfinished(branches []*own.Branch, statement string) {
 // awaitDecision returns the outcome Unknown after any failure.
 func (j *join) awaitDecision(ctx context.Context, wait time.Duration) (Status, []*pb.PendingBranch) {
 	var reply pb.AwaitJoinReply
-	serverWait := timing.Min(wait, awaitJoinWait)
+	serverWait := min(wait, awaitJoinWait)
 	failure := j.client.coordinators.Do(ctx, transport.Call{Method: "TransactionService/AwaitJoin", Reply: &reply,
 		Request: &pb.AwaitJoinRequest{Gtrid: j.gtrid, WaitMs: timing.ToMs(serverWait), Token: j.token},
 		Group:   transport.GroupOf(j.gtrid), RetryFor: wait, RetryIf: transport.Inconclusive, ServerWait: serverWait,

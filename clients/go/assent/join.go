@@ -162,7 +162,8 @@ func (j *join) register() (*pb.StartJoinReply, error) {
 	if j.parked != nil {
 		process := strconv.FormatUint(j.client.id, 16)
 		request.Parking = &pb.Parking{Id: j.parked.parking.ID, Server: process, Process: process}
-		ctx = timing.Detach(ctx) // A join that may have started would abort the transaction; a cancelled one is undone.
+		// A join that may have started would abort the transaction; a cancelled one is undone.
+		ctx = context.WithoutCancel(ctx)
 	}
 	if request.Label == "" && len(os.Args) > 0 {
 		request.Label = printable(filepath.Base(os.Args[0]), 128)

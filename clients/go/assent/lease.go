@@ -120,7 +120,7 @@ func (l *Lock) left() time.Duration {
 
 func (l *Lock) keep(interval time.Duration) {
 	defer l.cancel()
-	for timing.Sleep(l.ctx, timing.Min(interval, l.left()/4)) && l.renew() {
+	for timing.Sleep(l.ctx, min(interval, l.left()/4)) && l.renew() {
 	}
 }
 

@@ -299,11 +299,7 @@ func concurrently[R any](branches []*own.Branch, step func(*own.Branch) R) []R {
 	results := make([]R, len(branches))
 	var others sync.WaitGroup
 	for i := len(branches) - 1; i > 0; i-- {
-		others.Add(1)
-		go func(i int) {
-			defer others.Done()
-			results[i] = step(branches[i])
-		}(i)
+		others.Go(func() { results[i] = step(branches[i]) })
 	}
 	if len(branches) > 0 {
 		results[0] = step(branches[0])

@@ -110,7 +110,7 @@ func (tx *Tx) activate(deadline time.Time) {
 	ctx := context.WithValue(outside.Watch(tx.caller, tx.client.hosts, tx.bypassed), own.HostKey{}, host{tx})
 	tx.resume = tx.client.pools.Enter(tx.caller)
 	tx.cleanups = append(make([]func(), 0, 4), tx.resume)
-	preparing, cancelPreparing := context.WithCancel(timing.Detach(tx.caller))
+	preparing, cancelPreparing := context.WithCancel(context.WithoutCancel(tx.caller))
 	if tx.preparing = preparing; deadline.IsZero() {
 		tx.ctx, tx.cancel = context.WithCancel(ctx)
 	} else {
@@ -121,12 +121,13 @@ func (tx *Tx) activate(deadline time.Time) {
 	if tx.caller.Done() == nil {
 		return
 	}
-	tx.cleanups = append(tx.cleanups, timing.AfterDone(tx.caller, func() {
+	stop := context.AfterFunc(tx.caller, func() {
 		tx.calls.Fail(tx.caller.Err())
 		tx.calls.Interrupt()
 		timing.Sleep(preparing, prepareGrace)
 		cancelPreparing()
-	}))
+	})
+	tx.cleanups = append(tx.cleanups, func() { stop() })
 }
 
 // limit sets the deadline, once.
@@ -271,7 +272,7 @@ func (tx *Tx) OnCommitContext(ctx context.Context, callback func(context.Context
 		tx.calls.Fail(err)
 		return err
 	}
-	return tx.OnCommit(func() { callback(WithoutTransaction(timing.Detach(ctx))) })
+	return tx.OnCommit(func() { callback(WithoutTransaction(context.WithoutCancel(ctx))) })
 }
 
 // Status returns what this process knows about the outcome, after Run has returned.

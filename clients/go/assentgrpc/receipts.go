@@ -18,8 +18,7 @@ import (
 // Config.Safeguards, a transaction does not commit after a failed call without that. It has no effect on any other
 // error, or on nil.
 func Acknowledge(err error) {
-	var failed *callError
-	if errors.As(err, &failed) {
+	if failed, ok := errors.AsType[*callError](err); ok {
 		failed.call.Acknowledge()
 	}
 }

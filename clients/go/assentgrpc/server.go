@@ -9,7 +9,6 @@ import (
 	"assent.example/assent.git/clients/go/assent"
 	"assent.example/assent.git/clients/go/internal/branch/incoming"
 	"assent.example/assent.git/clients/go/internal/branch/outside"
-	"assent.example/assent.git/clients/go/internal/values/timing"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/metadata"
@@ -42,7 +41,7 @@ func UnaryServerInterceptor(client *assent.Client) grpc.UnaryServerInterceptor {
 				return nil, err
 			}
 			call.options = append(call.options, assent.IdempotencyKey(call.key), assent.Fingerprint(fingerprint))
-			ctx = timing.Detach(ctx) // A caller that gives up may retry, and then receives this result.
+			ctx = context.WithoutCancel(ctx) // A caller that gives up may retry, and then receives this result.
 		}
 		var reply any
 		var failed error

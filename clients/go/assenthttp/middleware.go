@@ -3,6 +3,7 @@ package assenthttp
 
 import (
 	"bytes"
+	"context"
 	"crypto/sha256"
 	"encoding/json"
 	"errors"
@@ -14,7 +15,6 @@ import (
 	"assent.example/assent.git/clients/go/internal/branch/incoming"
 	"assent.example/assent.git/clients/go/internal/branch/outside"
 	"assent.example/assent.git/clients/go/internal/values"
-	"assent.example/assent.git/clients/go/internal/values/timing"
 )
 
 const (
@@ -106,7 +106,7 @@ func (j *joiner) serve(w http.ResponseWriter, r *http.Request, header string) *r
 		fmt.Fprintf(digest, "%q %q\n", r.Method, r.URL.RequestURI())
 		digest.Write(body)
 		options = append(options, assent.IdempotencyKey(key), assent.Fingerprint(fmt.Sprintf("%x", digest.Sum(nil))))
-		ctx = timing.Detach(ctx) // A caller that disconnects may retry, and then receives this result.
+		ctx = context.WithoutCancel(ctx) // A caller that disconnects may retry, and then receives this result.
 	}
 	var own *recorder
 	stored, err := j.client.JoinResult(ctx, header, func(tx *assent.Tx) ([]byte, error) {

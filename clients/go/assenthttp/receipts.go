@@ -31,9 +31,8 @@ func Acknowledge(ctx context.Context, response *http.Response, err error) {
 		}
 		call.Acknowledge()
 	}
-	var failed *callError
 	var timeout *url.Error
-	if errors.As(err, &failed) {
+	if failed, ok := errors.AsType[*callError](err); ok {
 		failed.call.Acknowledge()
 	} else if tx := own.HostOf(ctx); tx != nil && tx.Account() != nil && errors.As(err, &timeout) && timeout.Timeout() {
 		// After its Timeout, http.Client keeps only the text of the transport's error.

@@ -9,7 +9,6 @@ import (
 	"assent.example/assent.git/clients/go/internal/branch/own"
 	"assent.example/assent.git/clients/go/internal/branch/pgxshared"
 	"assent.example/assent.git/clients/go/internal/values"
-	"assent.example/assent.git/clients/go/internal/values/timing"
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
 )
@@ -43,7 +42,7 @@ func beginMember(ctx context.Context, branch own.Handle, resource string, option
 	}
 	// In pgx the end of ctx does not end the transaction.
 	mode := sql.TxOptions{Isolation: level, ReadOnly: options.AccessMode == pgx.ReadOnly}
-	member, err := branch.Begin(timing.Detach(ctx), mode)
+	member, err := branch.Begin(context.WithoutCancel(ctx), mode)
 	if err != nil {
 		return nil, err
 	}

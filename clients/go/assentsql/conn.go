@@ -70,7 +70,7 @@ func (c *conn) admit(ctx context.Context, query string) error {
 // pin takes a connection of the pool. After driver.ErrBadConn it tries the other idle ones, because the retries
 // of database/sql can't make the pool open a new one.
 func (c *conn) pin(ctx context.Context, f func(session) error) (err error) {
-	for attempt := 0; attempt < drivers.StaleConnectionsMax; attempt++ {
+	for range drivers.StaleConnectionsMax {
 		if c.pinned, err = c.pool.Conn(ctx); err != nil {
 			break
 		}

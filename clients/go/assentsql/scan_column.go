@@ -1,5 +1,3 @@
-//go:build go1.27
-
 package assentsql
 
 import (
@@ -12,7 +10,7 @@ import (
 	"assent.example/assent.git/clients/go/internal/branch/pgxshared"
 )
 
-// Since Go 1.27 a driver can scan into further types, as pgx does for arrays and ranges.
+// A driver can scan into further types, as pgx does for arrays and ranges.
 var _ driver.RowsColumnScanner = (*rows)(nil)
 
 func (r *rows) NextRow() error {

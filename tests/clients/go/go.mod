@@ -1,15 +1,13 @@
-// The newest tested versions of Go and of the libraries. update-modules updates the libraries.
+// The newest tested versions of the libraries. update-modules updates them.
 module assent.example/assent.git/clients/go/tests
 
-go 1.26.0
-
-toolchain go1.27.3
+go 1.27
 
 require (
 	assent.example/assent.git/clients/go v0.0.0
 	github.com/go-sql-driver/mysql v1.11.0
 	github.com/jackc/pgx/v4 v4.18.3
-	github.com/jackc/pgx/v5 v5.13.0
+	github.com/jackc/pgx/v5 v5.14.1
 	github.com/lib/pq v1.12.3
 	google.golang.org/grpc v1.86.0
 	google.golang.org/protobuf v1.36.12
@@ -31,7 +29,7 @@ require (
 	golang.org/x/sync v0.25.0 // indirect
 	golang.org/x/sys v0.51.0 // indirect
 	golang.org/x/text v0.45.0 // indirect
-	google.golang.org/genproto/googleapis/rpc v0.0.0-20261214173527-5f09e1c32006 // indirect
+	google.golang.org/genproto/googleapis/rpc v0.0.0-20261221170044-6871568f69e5 // indirect
 )
 
 replace assent.example/assent.git/clients/go => ../../../clients/go

@@ -1,5 +1,5 @@
-"""Builds and runs Go programs under with-go. GO_TOOLCHAIN is its first argument, and GO_TEST_FLAGS
-are options of `go test`."""
+"""Builds and runs Go programs under with-go. GO_LIBRARIES is `newest` or `oldest`, and
+GO_TEST_FLAGS are options of `go test`."""
 import os
 import re
 import shlex
@@ -14,12 +14,12 @@ from assent_testkit.cluster import Cluster
 
 HERE = Path(__file__).resolve().parent
 ROOT = HERE.parents[2]
-TOOLCHAIN = os.getenv("GO_TOOLCHAIN", "newest")
+LIBRARIES = os.getenv("GO_LIBRARIES", "newest")
 _FLAGS = shlex.split(os.getenv("GO_TEST_FLAGS", ""))
 
 
 def with_go(*command: object) -> List[str]:
-    return [str(word) for word in (HERE / "with-go", TOOLCHAIN, *command)]
+    return [str(word) for word in (HERE / "with-go", *command)]
 
 
 def database_environment(cluster: Cluster) -> Dict[str, str]:
@@ -46,7 +46,7 @@ def _report(line: str) -> None:
 def running_tests(package: str, environment: Dict[str, str], *options: str,
                   consume: Callable[[str], bool] = lambda line: False) -> Iterator[None]:
     """Runs a package's tests, whose input ends with the block. `consume` sees each output line."""
-    program = ROOT / "build/go/bin" / f"{package}-{TOOLCHAIN}.test"
+    program = ROOT / "build/go/bin" / f"{package}-{LIBRARIES}.test"
     module = HERE / package if (HERE / package / "go.mod").exists() else HERE
     subprocess.run(with_go("go", "test", "-c", *_FLAGS, "-o", program, HERE / package), cwd=module,
                    check=True)

@@ -10,7 +10,7 @@ from typing import Tuple
 
 from assent_testkit.cluster import shared
 from assent_testkit.timeouts import HANG_TIMEOUT
-from go_programs import HERE, ROOT, TOOLCHAIN, database_environment, with_go
+from go_programs import HERE, ROOT, LIBRARIES, database_environment, with_go
 
 
 class Guide(unittest.TestCase):
@@ -27,7 +27,7 @@ class Guide(unittest.TestCase):
             (cls.project / name / "main.go").write_text(source, "utf-8")
         shutil.copytree(ROOT / "examples/go", cls.project / "transfer",
                         ignore=shutil.ignore_patterns("go.mod", "go.sum"))
-        subprocess.run(with_go(HERE / "install-project", TOOLCHAIN, cls.project), check=True)
+        subprocess.run(with_go(HERE / "install-project", LIBRARIES, cls.project), check=True)
 
     def execute(self, program: str, *arguments: str, moves: int) -> Tuple[int, str]:
         """`moves`: the amount that must go from PostgreSQL to MariaDB."""

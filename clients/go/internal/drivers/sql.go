@@ -7,8 +7,6 @@ import (
 	"reflect"
 	"strings"
 	"time"
-
-	"assent.example/assent.git/clients/go/internal/values/timing"
 )
 
 const discardTimeout = 5 * time.Second
@@ -75,7 +73,7 @@ func (c *SQL) Identify(ctx context.Context) (identity Identity, err error) {
 
 // Begin uses the driver's own transaction. Statements on Native run in it, so no context may end it.
 func (c *SQL) Begin(ctx context.Context, options sql.TxOptions) (*sql.Tx, error) {
-	return c.Native.BeginTx(timing.Detach(ctx), &options)
+	return c.Native.BeginTx(context.WithoutCancel(ctx), &options)
 }
 
 func (c *SQL) Exec(ctx context.Context, query string) (err error) {

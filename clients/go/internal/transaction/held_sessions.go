@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"assent.example/assent.git/clients/go/internal/branch/own"
-	"assent.example/assent.git/clients/go/internal/values/timing"
 )
 
 const (
@@ -69,7 +68,7 @@ func (s *HeldSessions) Hold(branches []*own.Branch, announce func(gids []string)
 	h.ctx, h.end = context.WithCancel(context.Background())
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.timer = time.AfterFunc(timing.Min(holdMin, s.Timeout), h.check)
+	h.timer = time.AfterFunc(min(holdMin, s.Timeout), h.check)
 	return h, released
 }
 
@@ -82,7 +81,7 @@ func (h *Hold) check() {
 	if h.releaseIf(func(branch *own.Branch) bool { return overdue || branch.StarvesPool() }) {
 		h.mu.Lock()
 		defer h.mu.Unlock()
-		h.timer.Reset(timing.Min(holdCheckInterval, left))
+		h.timer.Reset(min(holdCheckInterval, left))
 	}
 }
 

@@ -60,7 +60,7 @@ func TestEndedParkingGoesOnlyToItsHolder(t *testing.T) {
 	if !p.Give("a", true) || next == p {
 		t.Fatal("the sessions need a holder, and the next call another parking")
 	}
-	for i := 0; i < 20; i++ { // Both the turn and the end are ready.
+	for range 20 { // Both the turn and the end are ready.
 		if _, err := p.Take(background, 0); err != ErrParkingEnded {
 			t.Fatalf("a call got %v", err)
 		}

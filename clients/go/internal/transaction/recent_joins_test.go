@@ -7,7 +7,7 @@ import (
 
 func TestRecentJoinsAreBounded(t *testing.T) {
 	var recent RecentJoins
-	for i := 0; i < 3*recentJoinsMin; i++ {
+	for i := range 3 * recentJoinsMin {
 		if recent.Note(fmt.Sprint(i), "a") {
 			t.Fatalf("transaction %d counts as repeated", i)
 		}

@@ -1,6 +1,7 @@
 package transport
 
 import (
+	"slices"
 	"sort"
 	"sync"
 
@@ -69,7 +70,7 @@ func (c *agentChoice) learn(resource string, agents []string) []string {
 	defer c.mu.Unlock()
 	same := len(agents) == len(c.byResource[resource])
 	for _, agent := range agents {
-		same = same && contains(c.byResource[resource], agent)
+		same = same && slices.Contains(c.byResource[resource], agent)
 	}
 	if !same {
 		c.byResource[resource] = agents
@@ -100,13 +101,4 @@ func moveToFront(order []string, selected func(string) bool) []string {
 	order = append([]string{}, order...)
 	sort.SliceStable(order, func(i, j int) bool { return selected(order[i]) && !selected(order[j]) })
 	return order
-}
-
-func contains(list []string, wanted string) bool {
-	for _, one := range list {
-		if one == wanted {
-			return true
-		}
-	}
-	return false
 }

@@ -2,6 +2,7 @@ package transport
 
 import (
 	"context"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -131,7 +132,7 @@ func (d *AgentDirectory) addressesOf(entry *pb.ResourceStatus) (addresses []stri
 	}
 	partlyNamed := len(addresses) > 0 && int(entry.Agents) > len(addresses)
 	for _, address := range d.fallback {
-		if (partlyNamed || contains(ports, port(address))) && !contains(addresses, address) {
+		if (partlyNamed || slices.Contains(ports, port(address))) && !slices.Contains(addresses, address) {
 			addresses = append(addresses, address)
 		}
 	}

@@ -30,12 +30,10 @@ func TestConcurrentCallersShareALookupOfAgents(t *testing.T) {
 			return nil
 		}, []string{"local:1"})
 		var callers sync.WaitGroup
-		for i := 0; i < 4; i++ {
-			callers.Add(1)
-			go func() {
-				defer callers.Done()
+		for range 4 {
+			callers.Go(func() {
 				directory.update(context.Background(), time.Time{}, "", time.Now().Add(time.Hour))
-			}()
+			})
 		}
 		callers.Wait()
 		addresses, missing := directory.find("pg")

@@ -58,7 +58,7 @@ func (c *Coordinators) Do(ctx context.Context, call Call) *Failure {
 	tried := map[string]bool{}
 	for {
 		tried[address] = true
-		timeout := timing.Max(timing.Min(c.attemptTimeout, timing.Left(giveUpAt)), attemptMin) + call.ServerWait
+		timeout := max(min(c.attemptTimeout, timing.Left(giveUpAt)), attemptMin) + call.ServerWait
 		failure := c.invoke(ctx, address, call.Method, call.Request, call.Reply, timeout, call.Options...)
 		if failure == nil {
 			c.answered(call, address)
@@ -93,7 +93,7 @@ func (c *Coordinators) Do(ctx context.Context, call Call) *Failure {
 		}
 		if tried[address] { // Other nodes are tried without a pause.
 			tried = map[string]bool{}
-			if !timing.Sleep(ctx, timing.Min(pauses.Next(advised), left)) {
+			if !timing.Sleep(ctx, min(pauses.Next(advised), left)) {
 				failure.Cause = ctx.Err()
 				return failure
 			}

@@ -38,7 +38,7 @@ func TestSilentNodeIsNotTriedFirstAgain(t *testing.T) {
 
 func TestHintsAreLimited(t *testing.T) {
 	r := newRoutes([]string{"a:1"})
-	for port := 0; port < 100; port++ {
+	for port := range 100 {
 		r.failed("a:1", redirect(fmt.Sprint("hint:", port)), nil)
 	}
 	if len(r.addresses) != 1+NodesMax || r.addresses[0] != "a:1" {

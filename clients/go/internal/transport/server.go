@@ -94,7 +94,7 @@ func (d *Dialer) dial(address string) (*grpc.ClientConn, error) {
 			BaseDelay: 100 * time.Millisecond, Multiplier: 1.6, Jitter: 0.2, MaxDelay: 500 * time.Millisecond}}),
 	}
 	security := grpc.WithTransportCredentials(insecure.NewCredentials())
-	if socket := strings.TrimPrefix(address, "unix:"); socket != address {
+	if socket, ok := strings.CutPrefix(address, "unix:"); ok {
 		address = "localhost"
 		options = append(options, grpc.WithContextDialer(func(ctx context.Context, _ string) (net.Conn, error) {
 			return new(net.Dialer).DialContext(ctx, "unix", socket)

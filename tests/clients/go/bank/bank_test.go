@@ -57,9 +57,7 @@ func TestBankOfTheModule(t *testing.T) {
 	var over atomic.Bool
 	var workers sync.WaitGroup
 	for account := 11; account <= 16; account++ {
-		workers.Add(1)
-		go func(account int) {
-			defer workers.Done()
+		workers.Go(func() {
 			debit, credit, options := onConnection(pg), onConnection(my), []assent.Option{assent.Using(pg, my)}
 			if account%3 == 0 {
 				debit, credit, options = throughAgent("bank_pg"), throughAgent("bank_my"), nil
@@ -83,7 +81,7 @@ func TestBankOfTheModule(t *testing.T) {
 				cancel()
 				fmt.Println(outcome(t, client, err), id)
 			}
-		}(account)
+		})
 	}
 	io.Copy(io.Discard, os.Stdin)
 	over.Store(true)

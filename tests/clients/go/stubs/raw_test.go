@@ -47,7 +47,7 @@ func detail(err error) *assent.ErrorDetail {
 type group []assent.TransactionServiceClient
 
 func dialGroup(addresses string) (all group) {
-	for _, address := range strings.Split(addresses, ",") {
+	for address := range strings.SplitSeq(addresses, ",") {
 		all = append(all, assent.NewTransactionServiceClient(dial(address)))
 	}
 	return all

@@ -98,7 +98,7 @@ func (s stranger) serves() bool {
 // Of the coordinators only the one that leads serves.
 func findLeader(t *testing.T) stranger {
 	for {
-		for _, address := range strings.Split(os.Getenv("ASSENT_COORDINATORS"), ",") {
+		for address := range strings.SplitSeq(os.Getenv("ASSENT_COORDINATORS"), ",") {
 			if s := (stranger{t, dial(address)}); s.serves() {
 				return s
 			}
@@ -113,7 +113,7 @@ func TestOnlyTheLeaderServes(t *testing.T) {
 	for end := time.Now().Add(time.Minute); serving != 1 && time.Now().Before(end); {
 		findLeader(t)
 		serving = 0
-		for _, address := range strings.Split(os.Getenv("ASSENT_COORDINATORS"), ",") {
+		for address := range strings.SplitSeq(os.Getenv("ASSENT_COORDINATORS"), ",") {
 			if (stranger{t, dial(address)}).serves() {
 				serving++
 			}

@@ -117,7 +117,7 @@ func TestGRPCIdempotencyKey(t *testing.T) {
 	service := dialService(t, k, assentgrpc.ClientOptions{})
 	must(t, newClient(t, assent.Config{}).Run(ctx, func(tx *assent.Tx) error {
 		keyed := metadata.AppendToOutgoingContext(tx.Context(), assentgrpc.IdempotencyKeyName, "1")
-		for i := 0; i < 2; i++ {
+		for range 2 {
 			reply, err := service.Execute(keyed, &pb.ExecuteRequest{Gid: "a"})
 			must(t, err)
 			equal(t, reply.Results[0].RowsAffected, 7)

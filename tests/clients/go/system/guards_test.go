@@ -142,12 +142,8 @@ func TestGoroutinesShareAHandle(t *testing.T) {
 		var late *assent.Tx
 		must(t, f.client.Run(ctx, func(tx *assent.Tx) error {
 			var all sync.WaitGroup
-			for _, row := range strings.Split("abcdefgh", "") {
-				all.Add(1)
-				go func(row string) {
-					defer all.Done()
-					f.db.exec(ctx, tx, f.insert(row))
-				}(row)
+			for row := range strings.SplitSeq("abcdefgh", "") {
+				all.Go(func() { f.db.exec(ctx, tx, f.insert(row)) })
 			}
 			all.Wait()
 			late = tx
@@ -377,9 +373,7 @@ func TestSerializablePreventsWriteSkew(t *testing.T) {
 	for _, pair := range [][2]flavor{{libPQ, mariaDB}, {mariaDB, libPQ}} {
 		from, to := pair[0].open(t, addresses[pair[0].resource]), pair[1].open(t, addresses[pair[1].resource])
 		var first sync.Once
-		done.Add(1)
-		go func() {
-			defer done.Done()
+		done.Go(func() {
 			if err := client.Run(ctx, func(tx *assent.Tx) error {
 				var rows int
 				if err := from.row(tx, "SELECT count(*) FROM "+k.name).Scan(&rows); err != nil {
@@ -393,7 +387,7 @@ func TestSerializablePreventsWriteSkew(t *testing.T) {
 			}, assent.Serializable(), assent.Using(from, to), assent.RetryFor(hang)); err != nil {
 				t.Error(err)
 			}
-		}()
+		})
 	}
 	done.Wait()
 	equal(t, len(k.column(pg, "SELECT id FROM "+k.name))+len(k.column(my, "SELECT id FROM "+k.name)), 1)

@@ -178,7 +178,7 @@ func TestHeldSessionIsReleased(t *testing.T) {
 func TestHeldSessionsAreLimited(t *testing.T) {
 	forEachService(t, assent.Config{HeldSessionsMax: 1}, func(t *testing.T, s service) {
 		s.db.pool.SetMaxOpenConns(3)
-		for i := 0; i < 2; i++ { // The second round needs the first one's slot.
+		for range 2 { // The second round needs the first one's slot.
 			must(t, s.call(s.write("a"), func(header string) error {
 				must(t, s.client.Join(ctx, header, s.write("b")))
 				equal(t, s.held(), 1)

@@ -231,14 +231,12 @@ func TestHostsDetectAClientWithoutTheTransport(t *testing.T) {
 			var connections atomic.Int32
 			ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{GetConn: func(string) { connections.Add(1) }})
 			var all sync.WaitGroup
-			for i := 0; i < 8; i++ {
-				all.Add(1)
-				go func() {
-					defer all.Done()
+			for range 8 {
+				all.Go(func() {
 					if got, err := send(ctx, f.web, listed); got != carried {
 						t.Error(got, err)
 					}
-				}()
+				})
 			}
 			all.Wait()
 			equal(t, connections.Load() >= 8, true)

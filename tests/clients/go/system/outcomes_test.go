@@ -55,7 +55,7 @@ func TestCancellationBeforeTheCommit(t *testing.T) {
 	cancellable, cancel := context.WithCancel(ctx)
 	defer cancel()
 	calls := 0
-	for i := 0; i < 2; i++ {
+	for range 2 {
 		is(t, client.Run(cancellable, func(tx *assent.Tx) error {
 			defer cancel()
 			calls++

@@ -79,14 +79,14 @@ func TestParkedCallsTakeTurns(t *testing.T) {
 	})
 	must(t, r.transact(func(ctx context.Context) {
 		results := make(chan error, count)
-		for i := 0; i < 4; i++ {
+		for range 4 {
 			go func() {
-				for i := 0; i < count/4; i++ {
+				for range count / 4 {
 					results <- request(ctx, http.MethodPost, next, "").err
 				}
 			}()
 		}
-		for i := 0; i < count; i++ {
+		for range count {
 			must(t, receive(t, results))
 		}
 	}))
@@ -422,7 +422,7 @@ func TestJoinsWithoutSafeguardsWarn(t *testing.T) {
 	must(t, r.transact(func(ctx context.Context) {
 		must(t, r.call(ctx, r.put("a", nil)).err)
 		equal(t, logged.count("ASSENT_SAFEGUARDS"), 0)
-		for i := 0; i < 2; i++ {
+		for range 2 {
 			must(t, r.call(ctx, r.reads("SELECT 1 FOR UPDATE", "1")).err)
 		}
 	}))

@@ -179,7 +179,7 @@ func TestScopePoolRunsStatementsWhileRowsAreOpen(t *testing.T) {
 		must(t, errorOf(f.db.CopyFrom(ctx, pgx.Identifier{f.name}, []string{"id"}, rows)))
 
 		var all sync.WaitGroup
-		for i := 0; i < 20; i++ {
+		for i := range 20 {
 			all.Add(1)
 			go func(want int) {
 				defer all.Done()

@@ -68,7 +68,7 @@ func (o outbox) takeRows(resource, table, payload string) (messages []assent.Pub
 		must(o.t, rows.Scan(&m.ID, &m.Destination, &key, &lines, &body))
 		equal(o.t, key.Valid, key.String != "")
 		m.Key, m.Payload = key.String, []byte(body)
-		for _, line := range strings.Split(lines, "\n") {
+		for line := range strings.SplitSeq(lines, "\n") {
 			switch name, value, _ := strings.Cut(line, ":"); name {
 			case "":
 			case "content-type":

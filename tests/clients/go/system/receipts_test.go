@@ -234,7 +234,7 @@ func (s rpcRows) Execute(ctx context.Context, request *pb.ExecuteRequest) (*pb.E
 	if err := s.r.put(request.Gid, nil)(ctx); err != nil || request.Prepare {
 		return nil, status.Error(codes.OutOfRange, "refused")
 	}
-	return &pb.ExecuteReply{Results: []*pb.StatementResult{{}}}, nil // No size limit of an older gRPC refuses an empty reply.
+	return &pb.ExecuteReply{Results: []*pb.StatementResult{{}}}, nil // A size limit can refuse only a reply with content.
 }
 
 func (s rpcRows) ExecuteStream(request *pb.ExecuteRequest, stream pb.BranchService_ExecuteStreamServer) error {

@@ -101,7 +101,7 @@ func TestTryExecAndLongBatches(t *testing.T) {
 	k, client := newTable(t), newClient(t, assent.Config{})
 	must(t, client.Run(ctx, func(tx *assent.Tx) error {
 		var statements []assent.Statement
-		for i := 0; i < 250; i++ {
+		for i := range 250 {
 			statements = append(statements, assent.Stmt(pg, "SELECT $1::int", i))
 		}
 		results, err := tx.ExecBatch(ctx, statements...)

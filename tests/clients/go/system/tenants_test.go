@@ -98,7 +98,6 @@ func (s *tenantService) add(ctx context.Context, tenant any) error {
 func (s *tenantService) order(tenants ...any) error {
 	return s.transact(func(ctx context.Context) {
 		for _, tenant := range tenants {
-			tenant := tenant
 			_ = s.call(ctx, func(ctx context.Context) error {
 				_ = s.add(ctx, tenant)
 				return nil

@@ -157,7 +157,7 @@ func (b *Branch) acquire(ctx context.Context) error {
 }
 
 func (b *Branch) hold() {
-	age := timing.Min(time.Since(b.session.identifiedAt), 1000*time.Hour).Truncate(time.Second)
+	age := min(time.Since(b.session.identifiedAt), 1000*time.Hour).Truncate(time.Second)
 	b.Held = &pb.AppHeld{ConnectionId: b.session.ID, Finisher: pb.Finisher_FINISHER_APP, AgeMs: timing.ToMs(age)}
 }
 

@@ -58,7 +58,7 @@ func (b *Branch) recognize(ctx context.Context) error {
 // BeginLocal connects if necessary, and begins a local transaction. As database/sql does, it replaces a pooled
 // connection that the server has closed.
 func (b *Branch) BeginLocal(ctx context.Context) (err error) {
-	for attempt := 0; attempt < drivers.StaleConnectionsMax; attempt++ {
+	for range drivers.StaleConnectionsMax {
 		b.guard.broken, b.discarded = false, false
 		if !b.Connected() {
 			if err := b.acquire(ctx); err != nil {

@@ -31,7 +31,7 @@ func (r Receipt) Format(call string) string {
 
 // Find returns the receipt of a call. The header may have those of other calls, separated by commas.
 func Find(header, call string) (_ Receipt, found bool) {
-	for _, entry := range strings.Split(header, ",") {
+	for entry := range strings.SplitSeq(header, ",") {
 		fields := strings.Split(entry, ";")
 		if strings.TrimSpace(fields[0]) != call {
 			continue

@@ -1,6 +1,9 @@
 package sqltext
 
-import "strings"
+import (
+	"slices"
+	"strings"
+)
 
 // Verb is the kind of a Command.
 type Verb int
@@ -136,10 +139,8 @@ func (r reading) whyNotSerializable() string {
 func HasNumberedParameters(sql string) bool {
 	likely, _ := readings(sql, PostgreSQL)
 	for _, words := range likely.statements {
-		for _, word := range words {
-			if word == "$1" {
-				return true
-			}
+		if slices.Contains(words, "$1") {
+			return true
 		}
 	}
 	return false

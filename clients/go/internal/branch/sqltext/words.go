@@ -43,7 +43,7 @@ var harmlessCalls = setOf(
 
 func setOf(lists ...string) map[string]bool {
 	set := map[string]bool{}
-	for _, word := range strings.Fields(strings.Join(lists, " ")) {
+	for word := range strings.FieldsSeq(strings.Join(lists, " ")) {
 		set[word] = true
 	}
 	return set

@@ -23,7 +23,7 @@ func (m *Encoded) setPayload(payload any) (err error) {
 	switch {
 	case !value.IsValid(), value.Kind() == reflect.Pointer && value.IsNil():
 		return errors.New(`the payload is nil: pass "" for an empty message, or set Tombstone`)
-	case value.Type() == reflect.TypeOf(""):
+	case value.Type() == reflect.TypeFor[string]():
 		if m.Payload, defaultType = []byte(value.String()), "text/plain; charset=utf-8"; !utf8.Valid(m.Payload) {
 			return errors.New("the payload is a string that is not valid UTF-8: pass binary data as []byte")
 		}
@@ -67,8 +67,8 @@ func encodesItself(value reflect.Value) bool {
 	if value.CanAddr() {
 		value = value.Addr()
 	}
-	return value.Type().Implements(reflect.TypeOf((*json.Marshaler)(nil)).Elem()) ||
-		value.Type().Implements(reflect.TypeOf((*encoding.TextMarshaler)(nil)).Elem())
+	return value.Type().Implements(reflect.TypeFor[json.Marshaler]()) ||
+		value.Type().Implements(reflect.TypeFor[encoding.TextMarshaler]())
 }
 
 // isOpaque recognizes a struct that has only private fields, such as a bytes.Buffer.

@@ -3,7 +3,7 @@ package timing
 
 import (
 	"context"
-	"math/rand"
+	"math/rand/v2"
 	"time"
 )
 
@@ -35,9 +35,9 @@ func (b *Backoff) Next(atLeast time.Duration) time.Duration {
 	if b.next == 0 {
 		b.next = 10 * time.Millisecond
 	}
-	pause := b.next/2 + time.Duration(rand.Int63n(int64(b.next/2)))
-	b.next = Min(2*b.next, b.Max)
-	return Max(pause, atLeast)
+	pause := b.next/2 + rand.N(b.next/2)
+	b.next = min(2*b.next, b.Max)
+	return max(pause, atLeast)
 }
 
 // Sleep returns false if ctx ends first.
@@ -53,23 +53,7 @@ func Sleep(ctx context.Context, d time.Duration) bool {
 }
 
 // Left returns the time until t, or 0 if it has passed.
-func Left(t time.Time) time.Duration { return Max(time.Until(t), 0) }
-
-// Min returns the shorter duration.
-func Min(a, b time.Duration) time.Duration {
-	if a < b {
-		return a
-	}
-	return b
-}
-
-// Max returns the longer duration.
-func Max(a, b time.Duration) time.Duration {
-	if a > b {
-		return a
-	}
-	return b
-}
+func Left(t time.Time) time.Duration { return max(time.Until(t), 0) }
 
 // FromMs converts a field of a reply.
 func FromMs(ms uint32) time.Duration { return time.Duration(ms) * time.Millisecond }
