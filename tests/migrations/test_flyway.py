@@ -45,11 +45,11 @@ class Flyway(unittest.TestCase):
     def expect(self, said: str, command: str, settings: str = "") -> None:
         """On both databases."""
         for name, server in self.databases.servers.items():
-            scheme = "postgresql" if name == "pg" else "mariadb"
+            scheme, query = ("postgresql", "") if name == "pg" else ("mariadb", "?sslMode=disable")
             printed = subprocess.check_output(
                 ["java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-cp",
                  f"{self.directory}:{self.class_path}", "Run", command], text=True,
-                input=f"flyway.url=jdbc:{scheme}://{HOST}:{server.port}/bank\n"
+                input=f"flyway.url=jdbc:{scheme}://{HOST}:{server.port}/bank{query}\n"
                       f"flyway.user={self.databases.users[name]}\n"
                       f"flyway.locations=filesystem:{self.directory}/sql\n{settings}")
             self.assertIn(said, printed, name)
