@@ -178,7 +178,7 @@ public final class Lease {
       return;
     }
     source.noteDiscarded();
-    quietly(() -> driver.connection().abort(Runnable::run));
+    quietly(driver::abort);
     quietly(() -> { // A pool evicts a connection only after it has seen an error.
       try (Statement probe = pooled.createStatement()) {
         probe.execute("SELECT 1");

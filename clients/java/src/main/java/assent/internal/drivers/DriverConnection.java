@@ -81,6 +81,20 @@ public final class DriverConnection {
     return connection;
   }
 
+  /** Closes the socket at once, even if another thread is using it. */
+  public void abort() throws SQLException, ReflectiveOperationException {
+    try {
+      connection.abort(Runnable::run);
+    } catch (SecurityException refused) {
+      if (!isPostgresql()) {
+        throw refused;
+      }
+      // Older releases of pgJDBC check a permission, which Java 24 and later always deny.
+      Method executor = api.type().getMethod("getQueryExecutor");
+      executor.getReturnType().getMethod("abort").invoke(executor.invoke(connection));
+    }
+  }
+
   public boolean isPostgresql() {
     return api.type().getName().equals(POSTGRESQL);
   }
