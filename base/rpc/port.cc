@@ -73,11 +73,11 @@ in_port_t& PortIn(net::SocketAddress& address) {
 // As gRPC does: at each address of a name that this machine has, and for either wildcard in both
 // families.
 std::vector<net::Fd> ListenAtAll(const net::HostPort& at, int* number) {
-  const bool wildcard = at.host == "0.0.0.0" || at.host == "::";
+  std::vector<std::string> hosts = {at.host};
+  if (at.host == "0.0.0.0" || at.host == "::") hosts = {"::", "0.0.0.0"};
   std::vector<net::Fd> sockets;
   in_port_t chosen = 0;
-  for (const std::string& host :
-       wildcard ? std::vector<std::string>{"::", "0.0.0.0"} : std::vector<std::string>{at.host}) {
+  for (const std::string& host : hosts) {
     auto addresses = net::Resolve(host, at.port, /*numeric_only=*/false);
     if (!addresses.ok() || !sockets.empty()) continue;
     for (net::SocketAddress& address : *addresses) {
