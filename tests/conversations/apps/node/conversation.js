@@ -23,9 +23,10 @@ const settings = {
  * @typedef {<T>(work: (store: Store) => Promise<T>) => Promise<T>} Transact
  */
 
-/** Express, Fastify and NestJS all respond with the `statusCode` of such an error.
+/** Express, Fastify and NestJS all respond with the status of an error that has the fields of the package http-errors.
  * @type {(statusCode: number) => Error} */
-const failure = (statusCode) => Object.assign(new Error(`status ${statusCode}`), {statusCode});
+const failure = (statusCode) =>
+  Object.assign(new Error(`status ${statusCode}`), {statusCode, status: statusCode, expose: true});
 
 /** @type {(error: any) => boolean} */
 const isDuplicate = (error) => ['23505', 'ER_DUP_ENTRY'].includes((error.original ?? error).code);
