@@ -6,7 +6,8 @@ target_link_libraries(assent_http_json PUBLIC assent::base assent::proto
                       PRIVATE absl::strings assent::rpc nlohmann_json::nlohmann_json assent::warnings)
 
 file(GLOB api_protos ${PROJECT_SOURCE_DIR}/proto/assent/v1/*.proto)
-add_custom_command(OUTPUT descriptor_set.pb.h VERBATIM
+# Without DEPENDS_EXPLICIT_ONLY, generating the header would first build every library of assent_http_api.
+add_custom_command(OUTPUT descriptor_set.pb.h VERBATIM DEPENDS_EXPLICIT_ONLY
   DEPENDS ${api_protos} ${PROJECT_SOURCE_DIR}/cmake/EmbedBytes.cmake
   COMMAND protobuf::protoc -I ${PROJECT_SOURCE_DIR}/proto --include_imports --include_source_info -o descriptor_set ${api_protos}
   COMMAND ${CMAKE_COMMAND} -D INPUT=descriptor_set -D OUTPUT=descriptor_set.pb.h -P ${PROJECT_SOURCE_DIR}/cmake/EmbedBytes.cmake)
