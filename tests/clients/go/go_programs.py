@@ -15,7 +15,7 @@ from assent_testkit.cluster import Cluster
 HERE = Path(__file__).resolve().parent
 ROOT = HERE.parents[2]
 LIBRARIES = os.getenv("GO_LIBRARIES", "newest")
-_FLAGS = shlex.split(os.getenv("GO_TEST_FLAGS", ""))
+_FLAGS = ["-vet=off", *shlex.split(os.getenv("GO_TEST_FLAGS", ""))]  # The section `lint` runs vet.
 
 
 def with_go(*command: object) -> List[str]:
