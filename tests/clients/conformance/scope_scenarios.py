@@ -1,5 +1,6 @@
 """The edges of a scope: nesting, caught errors, other threads and tasks, and hooks."""
-from typing import Any, Sequence, Tuple
+import string
+from typing import Any, Dict, Sequence, Tuple
 
 from assent_testkit.waiting import wait_until
 from scenario import BOTH, MY, PG, POOLER, Scenario, insert, kind, observer, run
@@ -131,14 +132,22 @@ class OrdinaryTransactions(Scenario):
         self.app.call("query", resource=resource, sql=insert("a"))
 
     def test_one_on_mariadb_sends_no_xa_statement(self) -> None:
-        def xa_starts() -> Any:
-            return self.app.call("query", resource=MY, sql=(
-                "SELECT variable_value FROM information_schema.global_status"
-                " WHERE variable_name = 'COM_XA_START'"))
-        before = xa_starts()
-        self.begin(MY)
-        self.app.finish()
-        self.assertEqual((xa_starts(), self.kept()), (before, ("", "a")))
+        """Counts by session, because the agent also sends XA START to find abandoned sessions."""
+        counts: Dict[str, str] = {}
+        rows = ""
+        for row in string.ascii_lowercase:
+            self.app.begin(BOTH, local_first=True, ordinary=True, declared=False)
+            self.app.call("query", resource=MY, sql=insert(row))
+            session, count = self.app.call("query", resource=MY, sql=(
+                "SELECT CONCAT(CONNECTION_ID(), ' ', variable_value)"
+                " FROM information_schema.session_status"
+                " WHERE variable_name = 'COM_XA_START'")).split()
+            self.app.finish()
+            rows += row
+            if session in counts or count == "0":
+                break
+            counts[session] = count  # An earlier test has used this pooled session.
+        self.assertEqual((count, self.kept()), (counts.get(session, "0"), ("", rows)))
 
     def test_one_that_began_on_mariadb_is_not_promoted(self) -> None:
         self.begin(MY)
