@@ -8,6 +8,8 @@ add_library(assent_test_support STATIC
   process/process.cc process/stop_point.cc process/temp_dir.cc)
 add_library(assent::test_support ALIAS assent_test_support)
 target_include_directories(assent_test_support PUBLIC ${PROJECT_SOURCE_DIR})
+# With joined sources, g++ 16 wrongly reports the destruction of a temporary vector in EtcdServers::Leader.
+target_compile_options(assent_test_support PRIVATE $<$<CXX_COMPILER_ID:GNU>:-Wno-free-nonheap-object>)
 target_link_libraries(assent_test_support
   PUBLIC assent::base
   PRIVATE assent::certs PkgConfig::LIBPQXX PkgConfig::LIBMARIADB assent_test_paths assent::warnings)
