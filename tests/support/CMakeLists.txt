@@ -8,14 +8,14 @@ add_library(assent_test_support STATIC
   process/process.cc process/stop_point.cc process/temp_dir.cc)
 add_library(assent::test_support ALIAS assent_test_support)
 target_include_directories(assent_test_support PUBLIC ${PROJECT_SOURCE_DIR})
-# With joined sources, g++ 16 wrongly reports the destruction of a temporary vector in EtcdServers::Leader.
-target_compile_options(assent_test_support PRIVATE $<$<CXX_COMPILER_ID:GNU>:-Wno-free-nonheap-object>)
 target_link_libraries(assent_test_support
   PUBLIC assent::base
   PRIVATE assent::certs PkgConfig::LIBPQXX PkgConfig::LIBMARIADB assent_test_paths assent::warnings)
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_FLAGS MATCHES "-O2")
   # There g++ takes the maps of DeploymentOptions, given in braces, for uninitialized.
   target_compile_options(assent_test_support INTERFACE -Wno-maybe-uninitialized)
+  # It also wrongly reports the destruction of a temporary vector in EtcdServers::Leader.
+  target_compile_options(assent_test_support PRIVATE -Wno-free-nonheap-object)
 endif()
 # Reads what servers expose; tests alone pay for an HTTP client.
 add_library(assent_test_scrape STATIC cluster/leader.cc monitoring/scrape.cc)
