@@ -1,4 +1,4 @@
-// What the disk itself can do: the floor under every log.
+// Measures raw disk performance, the baseline for every log.
 #pragma once
 
 #include <string>
@@ -8,8 +8,8 @@
 
 namespace assent::bench {
 
-// Writes kEntryBytes behind each other into a preallocated, zeroed file in `directory`, one write
-// and one fdatasync at a time, from one thread. in_flight of `load` is ignored.
+// Appends entries of kEntryBytes to a preallocated, zeroed file in `directory`, one write and one
+// fdatasync at a time, from one thread. Ignores load.in_flight.
 Result<Rates> LoadDisk(const std::string& directory, const Load& load);
 
 }  // namespace assent::bench

@@ -14,7 +14,7 @@ namespace {
 using std::chrono::steady_clock;
 
 constexpr size_t kKeyBytes = 8;
-// As many keys as entries may be under way, twice: etcd then updates, and its tree stays small.
+// Twice the maximum number of entries in flight. etcd then updates keys, and its tree stays small.
 constexpr size_t kKeys = 1024;
 
 struct Call {
@@ -29,7 +29,7 @@ struct Call {
 std::shared_ptr<grpc::Channel> Connect(const std::string& address) {
   grpc::ChannelArguments arguments;
   arguments.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);
-  // Whoever has only just been started soon listens.
+  // A server that was just started will listen soon, so retry quickly.
   arguments.SetInt(GRPC_ARG_INITIAL_RECONNECT_BACKOFF_MS, 50);
   arguments.SetInt(GRPC_ARG_MAX_RECONNECT_BACKOFF_MS, 100);
   arguments.SetInt(GRPC_ARG_DNS_MIN_TIME_BETWEEN_RESOLUTIONS_MS, 50);

@@ -1,4 +1,4 @@
-// A client of etcd's key-value service, or of what speaks like it: measures puts.
+// Measures puts against etcd's key-value service, or a compatible one.
 #pragma once
 
 #include <chrono>
@@ -10,11 +10,11 @@
 
 namespace assent::bench {
 
-// Puts through one channel to `address`, in_flight of them at a time, from one thread; an entry is
-// done when the answer to its put has come. UNAVAILABLE: a put failed; the message says how.
+// Sends puts through one channel to `address`, in_flight at a time, from one thread. An entry is
+// complete when the response to its put arrives. Returns UNAVAILABLE if a put fails.
 Result<Rates> LoadKv(const std::string& address, const Load& load);
 
-// Which of `addresses` leads, once one does. DEADLINE_EXCEEDED: none did within `patience`.
+// Waits for a leader and returns its index in `addresses`, or DEADLINE_EXCEEDED after `patience`.
 Result<size_t> FindLeader(const std::vector<std::string>& addresses,
                           std::chrono::milliseconds patience);
 

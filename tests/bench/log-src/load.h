@@ -1,4 +1,4 @@
-// A load of a log: so many entries under way at any time, each replaced when it is done.
+// A log workload: a fixed number of entries in flight, each replaced when it completes.
 #pragma once
 
 #include <chrono>
@@ -8,13 +8,13 @@
 
 namespace assent::bench {
 
-// Payload of an entry; for a key-value store, of key and value together.
+// The payload size of an entry; for a key-value store, the size of key and value together.
 inline constexpr size_t kEntryBytes = 128;
 
-// Who proposes the next entry when one is applied, where the load comes from within.
+// For an in-process load, the thread that proposes the next entry when one is applied.
 enum class Proposer {
-  kDriver,  // The owner, told by the log's thread: what a coordinator does.
-  kLog,  // The log's own thread, at once: what the log alone can do, beside the disk's one thread.
+  kDriver,  // The log's owner, notified by the log thread, as in a coordinator.
+  kLog,  // The log thread itself. Measures the log alone, for comparison with the one-thread disk.
 };
 
 struct Load {
@@ -22,7 +22,7 @@ struct Load {
   std::chrono::milliseconds warm_up{500};
   std::chrono::milliseconds length{2000};
   Proposer proposer = Proposer::kDriver;
-  // How many of them one put carries, as one value; only for key-value stores.
+  // The number of entries in the value of one put; only for key-value stores.
   size_t entries_at_once = 1;
 };
 
@@ -33,7 +33,7 @@ struct Rates {
   std::chrono::microseconds p999{0};
 };
 
-// Counts what ends within the measured time of one load. Not thread-safe.
+// Counts the entries that complete within the measured interval of one load. Not thread-safe.
 class Window {
  public:
   using Time = std::chrono::steady_clock::time_point;

@@ -1,5 +1,5 @@
-// The log's bench itself, for a moment: nodes start, lead, take a load from within and through
-// gRPC. Speed is no matter here.
+// Smoke tests of the log benchmark: nodes start, elect a leader, and serve a load in-process and
+// through gRPC. Speed is not checked.
 #include <gtest/gtest.h>
 
 #include <chrono>
@@ -19,8 +19,8 @@ using std::chrono::milliseconds;
 
 constexpr Load kShort = {.in_flight = 4, .warm_up = milliseconds(10), .length = milliseconds(200)};
 
-// On a busy machine nothing may end within a short load, or the lead moves, so the load is made
-// longer until something is counted.
+// On a busy machine a short load may complete no entry, or the leader may change, so this retries
+// with longer loads until an entry is counted.
 template <typename Run>
 Result<Rates> UntilCounted(Load load, const Run& run) {
   for (;; load.length *= 2) {

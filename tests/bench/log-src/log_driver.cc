@@ -7,7 +7,7 @@ namespace {
 
 using std::chrono::steady_clock;
 
-// The first byte of a record says whose it is.
+// The first byte of a record is its type.
 constexpr char kStamped = 'S';
 constexpr char kPut = 'P';
 
@@ -116,7 +116,7 @@ void LogDriver::Fail(const Status& status) {
   ended.asked.done(status);
 }
 
-// ---- Either -------------------------------------------------------------------------------------
+// ---- Both threads -------------------------------------------------------------------------------
 
 void LogDriver::Propose(std::string record, txlog::Term term) {
   log_->Propose(std::move(record), term, [this](txlog::ProposalResult fate) {
@@ -124,7 +124,7 @@ void LogDriver::Propose(std::string record, txlog::Term term) {
   });
 }
 
-// Each entry that is applied makes room for the next, until the time is over.
+// Proposes a new entry for each applied one, until the load ends.
 void LogDriver::GoOn(const std::vector<txlog::Applied>& entries) {
   const auto now = steady_clock::now();
   for (const txlog::Applied& entry : entries) {

@@ -1,5 +1,5 @@
-// The owner of a log in the bench: what the coordinator's driver is in assentd. It proposes and
-// hears what is applied, on a thread of its own, or while that has nothing to do on the log's.
+// The owner of a log in the benchmark, like the coordinator's driver in assentd. It proposes
+// records and handles applied entries on its own thread or, while that is idle, on the log thread.
 #pragma once
 
 #include <atomic>
@@ -20,21 +20,23 @@ namespace assent::bench {
 
 class LogDriver final : public txlog::Listener {
  public:
-  // `snapshot_bytes`: the size of the state that it pretends to have.
+  // `snapshot_bytes`: the size of the simulated state.
   explicit LogDriver(size_t snapshot_bytes) : snapshot_bytes_(snapshot_bytes) {}
-  // Whoever waits is told an error. Before the log is destroyed, or after; not while it calls.
+  // Fails pending calls. May run before or after the log is destroyed, but not during its
+  // callbacks.
   ~LogDriver() override;
 
-  // Once, after the log was opened with this listener. `log` must outlive Stop, and take proposals
-  // on any thread.
+  // Call once, after opening the log with this listener. `log` must outlive Stop, and accept
+  // proposals on any thread.
   void Start(txlog::DecisionLog& log);
   void Stop();
 
-  // Thread-safe. `done` runs on the driver thread, once the record is applied here, or with an
-  // error: FAILED_PRECONDITION, this node does not lead; ABORTED, it was refused or is in doubt.
+  // Thread-safe. `done` runs on the driver thread once the record is applied here, or with an
+  // error: FAILED_PRECONDITION if this node is not the leader, ABORTED if the record was refused or
+  // is in doubt.
   void Put(std::string record, std::function<void(Status)> done);
-  // Thread-safe. Loads the log and measures from Propose to the moment at which the proposer hears
-  // that the entry is applied. One at a time.
+  // Thread-safe. Runs a load and measures the time from Propose until the proposer is notified that
+  // the entry is applied. One load at a time.
   void Run(const Load& load, std::function<void(Result<Rates>)> done);
   // Thread-safe. 0: unknown.
   uint64_t leader() const { return leader_.load(); }
@@ -84,18 +86,18 @@ class LogDriver final : public txlog::Listener {
   void On(NotDurable& input);
   void Fail(const Status& status) EXCLUDES(mutex_);
 
-  // Either.
+  // Both threads.
   void Propose(std::string record, txlog::Term term);
   void GoOn(const std::vector<txlog::Applied>& entries) REQUIRES(mutex_);
 
   const size_t snapshot_bytes_;
   std::atomic<uint64_t> leader_ = 0;
   std::atomic<txlog::Index> applied_ = 0;
-  HelpedInbox<Input> inbox_{1 << 16};  // As that of the coordinator's driver.
+  HelpedInbox<Input> inbox_{1 << 16};  // The same as in the coordinator's driver.
   txlog::DecisionLog* log_ = nullptr;
   std::thread thread_;
-  txlog::Term term_ = 0;                          // 0: this node does not lead.
-  std::deque<std::function<void(Status)>> puts_;  // Under way, in the order of the log.
+  txlog::Term term_ = 0;                          // 0: this node is not the leader.
+  std::deque<std::function<void(Status)>> puts_;  // In flight, in log order.
   Mutex mutex_;
   std::optional<Running> running_ GUARDED_BY(mutex_);
 };

@@ -171,7 +171,7 @@ uint64_t ResidentBytes(pid_t pid) {
 
 uint64_t DirectoryBytes(const std::string& directory) {
   uint64_t bytes = 0;
-  std::error_code gone;  // Files come and go meanwhile.
+  std::error_code gone;  // Files may be deleted during the scan.
   for (const auto& entry : std::filesystem::directory_iterator(directory, gone)) {
     if (const auto size = entry.file_size(gone); !gone) bytes += size;
   }

@@ -1,4 +1,4 @@
-// Nodes of one system under the log's bench, as private processes on loopback.
+// The nodes of one system in the log benchmark, as private processes on loopback.
 #pragma once
 
 #include <cstdint>
@@ -15,27 +15,27 @@ namespace assent::bench {
 struct LogGroupOptions {
   std::string directory;  // For files and logs; must exist.
   size_t nodes = 3;
-  // Of ours: this program, or another that has its `node`.
+  // For Assent nodes: this program, or another with the same `node` command.
   std::string program = "/proc/self/exe";
   uint64_t snapshot_after_bytes = 64 << 20;
 };
 
-// Not thread-safe. Destruction ends the processes.
+// Not thread-safe. The destructor stops the processes.
 class LogGroup {
  public:
-  // UNAVAILABLE, NOT_FOUND: a process could not be started, or none of them led in time.
+  // UNAVAILABLE, NOT_FOUND: a process could not be started, or no leader was elected in time.
   static Result<std::unique_ptr<LogGroup>> StartOurs(const LogGroupOptions& options);
-  // `etcd`: the program. With its own defaults, but for a quota that no run reaches.
+  // `etcd`: the executable. It runs with its defaults, except for a quota that no run reaches.
   static Result<std::unique_ptr<LogGroup>> StartEtcd(const LogGroupOptions& options,
                                                      const std::string& etcd);
 
-  // One node of ours that keeps its log in an etcd that listens at `etcd`.
+  // One Assent node that stores its log in the etcd cluster at the addresses `etcd`.
   static Result<std::unique_ptr<LogGroup>> StartOnEtcd(const LogGroupOptions& options,
                                                        const std::vector<std::string>& etcd);
 
   // Finds the leader, and loads it from a client process through gRPC.
   Result<Rates> LoadThroughSocket(const Load& load);
-  // Finds the leader, and has it load itself from within. Ours only.
+  // Finds the leader, and makes it generate the load in-process. Assent nodes only.
   Result<Rates> LoadInside(const Load& load);
 
   Result<size_t> Leader() const;
@@ -61,7 +61,7 @@ class LogGroup {
 
 // Resident memory of a process, in bytes; 0 if it is gone.
 uint64_t ResidentBytes(pid_t pid);
-// What the files in a directory occupy, by their length.
+// The total length of the files in a directory.
 uint64_t DirectoryBytes(const std::string& directory);
 
 }  // namespace assent::bench

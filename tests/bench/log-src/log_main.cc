@@ -1,5 +1,5 @@
-// assent-log-bench: how fast the replicated log is, beside the disk itself and etcd, in turns; see
-// tests/bench/log. `node` is one of the processes that it starts.
+// assent-log-bench: measures the replicated log, the raw disk and etcd in alternation; see
+// tests/bench/log. The `node` command runs one of its child processes.
 
 #include <sched.h>
 
@@ -48,14 +48,14 @@ double LoadAverage() {
   return getloadavg(load, 1) == 1 ? load[0] : 0;
 }
 
-// Where other programs keep the processors busy, a thread that wakes up would wait for the end of
-// their slice. The processes that are started from now on inherit this.
+// Enables real-time scheduling, which child processes inherit. Otherwise, on a busy machine, a
+// thread that wakes up waits for the end of another program's time slice.
 bool GoBeforeOthers() {
   sched_param parameters = {.sched_priority = 1};
   return sched_setscheduler(0, SCHED_RR, &parameters) == 0;
 }
 
-// One that is measured, and how.
+// A system to measure, and the function that loads it.
 struct Contender {
   System system;
   std::function<Result<Rates>(const Load&)> load;
@@ -66,7 +66,7 @@ Result<std::vector<LogSample>> Measure(const Arguments& arguments,
   std::vector<LogSample> samples;
   for (int round = 1; round <= arguments.rounds; ++round) {
     for (size_t in_flight : arguments.in_flight) {
-      // The order moves on, so that nobody always comes behind the same one.
+      // Rotate the order, so that no system always runs after the same one.
       for (size_t i = 0; i < contenders.size(); ++i) {
         const Contender& one = contenders[(i + static_cast<size_t>(round)) % contenders.size()];
         if (one.system == System::kDisk && in_flight != 1) continue;
@@ -118,8 +118,8 @@ int Compare(const Arguments& arguments) {
   if (arguments.engine == "etcd") {
     const auto etcd = start_etcd("e3", 3);
     if (!etcd.ok()) return Fail(etcd.status().message());
-    // Of its own: the transactions of etcd 3.4 stay slower once many keys were put within a tenth
-    // of a second, since each copies a buffer that grew to as many.
+    // A separate cluster: etcd 3.4 transactions stay slower once many keys were put within 100 ms,
+    // because each copies a buffer that has grown to that many keys.
     const auto below_ours = start_etcd("o3", 3);
     if (!below_ours.ok()) return Fail(below_ours.status().message());
     const auto ours = keep(LogGroup::StartOnEtcd(place("oe", 1), (*below_ours)->doors()));
@@ -161,7 +161,7 @@ int Compare(const Arguments& arguments) {
   return file ? 0 : Fail("cannot write " + arguments.json);
 }
 
-// One node, which this program started.
+// Runs one node, as a child process of the benchmark.
 int RunNode(int argc, char** argv) {
   LogNodeOptions node;
   OptionSet set("assent-log-bench node", "one node of the log", ProgramKind::kTool);

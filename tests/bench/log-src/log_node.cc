@@ -95,7 +95,7 @@ Status Bootstrap(const LogNodeOptions& options) {
   Status s = txlog::BootstrapGroup(
       disk, options.directory, {.cluster = kCluster, .cluster_uuid = kUuid, .node_id = options.id},
       "bench", members);
-  // At a later start it is there.
+  // After a restart the group already exists.
   return s.code() == Code::kFailedPrecondition ? Ok() : s;
 }
 
@@ -140,7 +140,7 @@ int Fail(const Status& status) {
 
 int RunLogNode(const LogNodeOptions& options) {
   SetLogLevel(LogLevel::kWarning);
-  // Before any thread: all of them leave the signal to this one.
+  // Block the signals before any thread starts, so that only this thread receives them.
   sigset_t ends;
   sigemptyset(&ends);
   sigaddset(&ends, SIGTERM);

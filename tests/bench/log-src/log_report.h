@@ -1,4 +1,4 @@
-// Medians over the rounds of the log's bench, as a table for people and as JSON for machines.
+// Medians over the rounds of the log benchmark, as a table and as JSON.
 #pragma once
 
 #include <map>
@@ -9,7 +9,7 @@
 
 namespace assent::bench {
 
-// What was measured, in the order of the tables.
+// The measured systems, in table order.
 enum class System {
   kDisk,
   kOursOne,
@@ -18,7 +18,7 @@ enum class System {
   kOursThreeSocket,
   kEtcdOne,
   kEtcdThree,
-  kEtcdThreeAtOnce,  // One put carries all that are in flight.
+  kEtcdThreeAtOnce,  // One put carries all entries in flight.
   kOursOnEtcdThree,
 };
 std::string NameOf(System system);
@@ -31,31 +31,32 @@ struct LogSample {
   Rates rates;
 };
 
-// The medians of one system at one number of entries in flight; each number has its own.
+// The results of one system at one number of entries in flight. Each figure is a separate median.
 struct LogLine {
   System system = System::kDisk;
   size_t in_flight = 1;
   Rates rates;
 };
 
-// By entries in flight, then by system.
+// Sorted by entries in flight, then by system.
 std::vector<LogLine> Summarize(const std::vector<LogSample>& samples);
 
-// By name: one_node_1_inflight_over_disk, with "_through_driver" too, and
-// three_nodes_N_inflight_over_etcd, of entries per second, and p99_N_inflight_over_etcd; with
-// "_through_socket" where our entries came through one, too. And etcd_engine_N_inflight_over_puts,
-// of our log in three nodes of etcd over plain puts there, and ..._over_one_put, over a put that
-// carries all N. Each is the median of the ratios
-// within each round, where both had the machine's load of the same minute. What was not measured is
-// not there.
+// Returns these ratios by name:
+// - one_node_1_inflight_over_disk (also with "_through_driver") and
+//   three_nodes_N_inflight_over_etcd, of entries per second, and p99_N_inflight_over_etcd. They
+//   also appear with "_through_socket" if Assent's entries came through a socket.
+// - etcd_engine_N_inflight_over_puts: Assent's log on three etcd nodes over plain puts to them;
+//   and ..._over_one_put, over a put that carries all N entries.
+// Each is the median of the per-round ratios, so both sides ran under similar machine load. Ratios
+// that were not measured are omitted.
 std::map<std::string, double> Ratios(const std::vector<LogSample>& samples);
 
 std::string LogTable(const std::vector<LogLine>& lines);
 
-// What else to know of a run.
+// The conditions of a run.
 struct LogRun {
   double load_before = 0;  // The machine's load average.
-  bool realtime = false;   // All processes went before any other.
+  bool realtime = false;   // All processes ran with real-time priority.
 };
 // {"bench": "log", "results": [...], "ratios": {...}, "samples": [...]}
 std::string LogJson(const LogRun& run, const std::vector<LogSample>& samples);

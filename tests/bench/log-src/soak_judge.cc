@@ -31,7 +31,7 @@ std::string SoakJudge::Add(double seconds, double per_second, const std::vector<
 }
 
 std::string SoakJudge::Judge(double per_second, const std::vector<NodeUse>& living) const {
-  // A rate that is no number is none, either.
+  // Negated, so that NaN fails too.
   if (!(per_second >= bounds_.per_second_min)) {
     return "an interval reached " + Rounded(per_second) + " entries/s; at least " +
            Rounded(bounds_.per_second_min) + " are required";
@@ -42,7 +42,7 @@ std::string SoakJudge::Judge(double per_second, const std::vector<NodeUse>& livi
   }
   for (const NodeUse& use : living) {
     const std::string node = "node " + std::to_string(use.node);
-    // Of a process that is gone, both are 0.
+    // Both are 0 for a process that has exited.
     if (use.memory_bytes == 0) return node + " uses no memory: it has exited";
     if (use.disk_bytes == 0) return node + " has no files";
     if (use.memory_bytes > bounds_.memory_bytes_max) {

@@ -1,4 +1,4 @@
-// What a soak of the log must keep to, interval by interval. Pure.
+// Checks each interval of a log soak test against its bounds. Does no I/O.
 #pragma once
 
 #include <cstddef>
@@ -9,14 +9,14 @@
 namespace assent::bench {
 
 struct SoakBounds {
-  // In each interval: with less, nothing is proven by the rest.
+  // For each interval. At a lower rate the other bounds prove nothing.
   double per_second_min = 0;
-  uint64_t memory_bytes_max = 0;  // Resident, of a node.
+  uint64_t memory_bytes_max = 0;  // Resident memory per node.
   uint64_t disk_bytes_max = 0;    // All files of a node.
   size_t living = 0;              // Nodes that must be measured in each interval.
 };
 
-// What a living node holds at the end of an interval.
+// The resource usage of a live node at the end of an interval.
 struct NodeUse {
   size_t node = 0;  // From 1.
   uint64_t memory_bytes = 0;
@@ -28,14 +28,13 @@ class SoakJudge {
  public:
   explicit SoakJudge(const SoakBounds& bounds) : bounds_(bounds) {}
 
-  // Takes an interval in. Answers what is wrong with it, with the figure and its bound; empty:
-  // nothing.
+  // Records an interval. Returns its violation, with the figure and its bound, or "" if it has
+  // none.
   std::string Add(double seconds, double per_second, const std::vector<NodeUse>& living);
 
-  // What is wrong with the whole: the first interval that was, or that there was none. Empty:
-  // nothing.
+  // Returns the first violation of the run, or an error if no interval was measured; otherwise "".
   std::string Verdict() const;
-  // The figures: intervals, entries, slowest interval, the most of memory and disk.
+  // The figures: intervals, entries, slowest interval, peak memory and disk usage.
   std::string Summary() const;
 
  private:

@@ -1,4 +1,4 @@
-// Each bound of a soak: kept, and broken.
+// Tests each bound of a soak test, both met and exceeded.
 #include "tests/bench/log-src/soak_judge.h"
 
 #include <gmock/gmock.h>
@@ -18,13 +18,13 @@ constexpr SoakBounds kBounds = {.per_second_min = 1000,
                                 .living = 2};
 const std::vector<NodeUse> kFine = {{1, 100 * kMiB, 200 * kMiB}, {3, 1, 1}};
 
-TEST(SoakJudge, AtItsBoundsAllIsWell) {
+TEST(SoakJudge, AcceptsValuesAtTheBounds) {
   SoakJudge judge(kBounds);
   EXPECT_EQ(judge.Add(5, 1000, kFine), "");
   EXPECT_EQ(judge.Verdict(), "");
 }
 
-TEST(SoakJudge, WhatGoesBeyondABoundIsNamed) {
+TEST(SoakJudge, NamesTheExceededBound) {
   const struct {
     const char* why;
     double per_second;
@@ -49,7 +49,7 @@ TEST(SoakJudge, WhatGoesBeyondABoundIsNamed) {
   }
 }
 
-TEST(SoakJudge, LaterIntervalsDoNotMendAnEarlierOne) {
+TEST(SoakJudge, LaterIntervalsDoNotClearAViolation) {
   SoakJudge judge(kBounds);
   judge.Add(5, 5000, kFine);
   judge.Add(5, 3, kFine);
@@ -57,7 +57,7 @@ TEST(SoakJudge, LaterIntervalsDoNotMendAnEarlierOne) {
   EXPECT_THAT(judge.Verdict(), HasSubstr("reached 3 entries/s"));
 }
 
-TEST(SoakJudge, WithoutAnIntervalNothingIsShown) {
+TEST(SoakJudge, FailsWithoutAnInterval) {
   EXPECT_EQ(SoakJudge(kBounds).Verdict(), "no interval was measured");
 }
 

@@ -12,8 +12,8 @@ struct Figure {
 };
 using Figures = std::vector<Figure>;
 
-// What each rose by from `before` to `after`, divided by `by`. A name that `before` lacks is left
-// out.
+// The increase of each figure from `before` to `after`, divided by `by`. Names that `before` lacks
+// are omitted.
 inline Figures Risen(const Figures& before, const Figures& after, double by) {
   Figures risen;
   for (const Figure& end : after) {

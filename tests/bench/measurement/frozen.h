@@ -1,4 +1,4 @@
-// Keeps processes from running for a while, so that two things can be measured in turns.
+// Suspends processes, so that two systems can be measured in alternation.
 #pragma once
 
 #include <sys/types.h>
@@ -10,12 +10,12 @@
 
 namespace assent::bench {
 
-// Stops the processes, and their children, for as long as it lives.
+// Suspends the processes and their children for the lifetime of this object.
 class Frozen {
  public:
   explicit Frozen(const std::vector<pid_t>& pids) {
     for (const pid_t pid : pids) Stop(pid);
-    // Only now, since it takes milliseconds to find them.
+    // Children come second, because finding them takes milliseconds.
     for (const pid_t pid : pids) {
       for (const pid_t child : test_support::ChildrenOf(pid)) Stop(child);
     }

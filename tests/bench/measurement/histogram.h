@@ -1,4 +1,4 @@
-// Latencies of one thread, merged when the threads have ended: no lock and no atomic on the way.
+// Per-thread latencies, merged after the threads exit, so recording needs no lock or atomic.
 #pragma once
 
 #include <array>
@@ -8,16 +8,15 @@
 
 namespace assent::bench {
 
-// Counts durations in buckets that are at most 1/64 wide of what they hold, from 1 us to 64 s (what
-// is outside counts as the nearest). Not thread-safe.
+// Counts durations from 1 us to 64 s, in buckets whose width is at most 1/64 of their values.
+// Durations outside that range are clamped. Not thread-safe.
 class Histogram {
  public:
   void Add(std::chrono::nanoseconds duration);
   void Merge(const Histogram& other);
 
   uint64_t count() const { return count_; }
-  // The duration that `share` (0 to 1) of all stay at or below, rounded up to its bucket's end.
-  // 0 when empty.
+  // The quantile `share` (0 to 1), rounded up to the end of its bucket. 0 when empty.
   std::chrono::microseconds Quantile(double share) const;
 
  private:

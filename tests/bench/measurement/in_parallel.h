@@ -10,7 +10,7 @@
 
 namespace assent::bench {
 
-// Calls `one` with every number below `count`, from several threads. The first failure.
+// Calls `one` with every number below `count`, from several threads. Returns the first error.
 inline Status InParallel(int threads, int count,
                          const std::function<Status(int thread, int i)>& one) {
   std::atomic<int> next = 0;

@@ -1,4 +1,4 @@
-// The middle one of several.
+// Computes a median.
 #pragma once
 
 #include <algorithm>
@@ -6,7 +6,7 @@
 
 namespace assent::bench {
 
-// Between the two in the middle of an even number. `values` must not be empty.
+// For an even count, returns the mean of the two middle values. `values` must not be empty.
 template <typename T>
 T Median(std::vector<T> values) {
   std::sort(values.begin(), values.end());

@@ -19,8 +19,8 @@ Result<Ticks> TicksOf(pid_t pid) {
   return ParseStat(stat);
 }
 
-// PostgreSQL has a process for each session. One that ends between the listing and the look counts
-// with its parent's ended children the next time.
+// PostgreSQL has a process for each session. One that exits after being listed but before being
+// read is counted the next time, in its parent's total for terminated children.
 Result<long> TicksOfTree(pid_t parent) {
   auto total = TicksOf(parent);
   if (!total.ok()) return total.status();

@@ -20,8 +20,8 @@ Result<Figures> ReadProcessorTime(const House& house, pid_t client);
 // The CPU time of a JVM's JIT compiler threads; 0 for any other process.
 std::chrono::milliseconds ReadCompilerTime(pid_t jvm);
 
-// Ticks that a /proc/PID/stat tells: of the process with all its threads, and of its children that
-// were waited for. INVALID_ARGUMENT: it is no such text.
+// The ticks in /proc/PID/stat: those of the process with all its threads, and those of its children
+// that were waited for. INVALID_ARGUMENT: the text is malformed.
 struct Ticks {
   long own = 0;
   long ended_children = 0;

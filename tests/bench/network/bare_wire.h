@@ -1,4 +1,4 @@
-// The cheapest message there is between two programs: one byte over TCP, on sockets that block.
+// The cheapest possible message between two programs: one byte over blocking TCP sockets.
 #pragma once
 
 #include <netinet/in.h>
@@ -8,7 +8,7 @@
 
 namespace assent::bench {
 
-// False: the other end is gone.
+// These return false if the peer has disconnected.
 bool SendByte(const net::Fd& connection, char byte);
 bool ReceiveByte(const net::Fd& connection, char* byte);
 
@@ -18,7 +18,7 @@ class BarePort {
   static Result<BarePort> Open();
 
   Result<net::Fd> Connect() const;
-  // Invalid after Shut.
+  // Returns an invalid descriptor after Shut.
   net::Fd Accept() const;
   void Shut() const;
   int fd() const { return listener_.get(); }

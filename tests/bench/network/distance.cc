@@ -38,8 +38,8 @@ Status Failed(const std::string& what) {
   return Unavailable("cannot " + what + ": " + std::strerror(errno));
 }
 
-// A program that is not root may have a network of its own where it is root of a user namespace. It
-// keeps its user there, and needs the right to hand its right over the network on to ip and nft.
+// An unprivileged process can create a network namespace inside its own user namespace. It keeps
+// its user id there, and makes CAP_NET_ADMIN ambient so that ip and nft inherit it.
 Status BecomeOwnMaster() {
   const std::string user = std::to_string(geteuid());
   const std::string group = std::to_string(getegid());
@@ -71,8 +71,8 @@ Result<std::string> Run(const test_support::Argv& argv) {
   return ran->output;
 }
 
-// The harness starts programs from a thread of its own, which stays in the network where it began.
-// Rules for a firewall that were meant for ours would then be the machine's.
+// The harness starts programs from its own thread, which stays in its original network namespace.
+// Firewall rules meant for the private namespace would then apply to the host.
 Status CheckProgramsStartHere() {
   std::error_code error;
   const std::string here =
@@ -83,7 +83,7 @@ Status CheckProgramsStartHere() {
   return FailedPrecondition("programs were started before the network delay was set up");
 }
 
-// A port of loopback that the kernel chose.
+// A loopback port chosen by the kernel.
 struct Listener {
   int socket = -1;
   sockaddr_in address{};
@@ -167,7 +167,7 @@ Result<std::chrono::microseconds> MeasureRoundTrip() {
         std::chrono::steady_clock::now() - begin));
   }
   const int error = errno;
-  shutdown(listener->socket, SHUT_RDWR);  // Wakes the thread where nobody has come.
+  shutdown(listener->socket, SHUT_RDWR);  // Wakes the thread if no client has connected.
   close(socket);
   answers.join();
   close(listener->socket);

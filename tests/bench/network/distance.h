@@ -1,4 +1,4 @@
-// Programs of one machine as far apart as if each had its own.
+// Simulates network latency between programs on one machine.
 #pragma once
 
 #include <sys/types.h>
@@ -12,16 +12,16 @@
 
 namespace assent::bench {
 
-// While it exists, every byte that goes through TCP between this program and those that it starts,
-// or between any two of those, arrives `delay` later. For that they have a network of their own,
-// whose firewall turns each connection to a relay (tests/bench/network/relay.h) in a process of its
-// own. Connections themselves are made at once, and unix sockets are as quick as ever.
+// While this object exists, all TCP data between this program and its children, or between two
+// children, is delayed by `delay`. They run in a private network namespace, whose firewall
+// redirects each connection to a relay process (tests/bench/network/relay.h). Connection setup and
+// unix sockets are not delayed.
 class Distance {
  public:
-  // For a program that has one thread still, and has started no other program by tests/support. It
-  // never gets back into the machine's own network.
-  // Needs no root where user namespaces are allowed, and the programs ip and nft. UNAVAILABLE: not
-  // here; the message says what is missing. FAILED_PRECONDITION: too late.
+  // Call while the process is single-threaded and has started no program through tests/support. The
+  // process never returns to the host's network namespace.
+  // Requires ip and nft, but not root if user namespaces are allowed. UNAVAILABLE: a requirement is
+  // missing, which the message names. FAILED_PRECONDITION: called too late.
   static Result<std::unique_ptr<Distance>> Put(std::chrono::nanoseconds delay);
   ~Distance();
   Distance(const Distance&) = delete;
@@ -32,11 +32,10 @@ class Distance {
   const pid_t relay_;
 };
 
-// Of text like "0.5". Returns nothing unless it is 0 to 1000 milliseconds.
+// Parses text such as "0.5". Returns nothing unless it is 0 to 1000 milliseconds.
 std::optional<std::chrono::microseconds> ParseDelay(const std::string& ms);
 
-// How long a short message takes to a thread that answers at once, and its answer back: the median
-// of 50.
+// The median of 50 round trips of a short message to an echo thread.
 Result<std::chrono::microseconds> MeasureRoundTrip();
 
 }  // namespace assent::bench

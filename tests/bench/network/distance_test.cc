@@ -56,7 +56,7 @@ std::string ReadToEnd(int socket) {
   return all;
 }
 
-// The program leaves the machine's network once, for all tests.
+// The process enters a private network namespace once, for all tests.
 class DistanceTest : public testing::Test {
  protected:
   static void SetUpTestSuite() { distance_ = new auto(Distance::Put(kDelay)); }
@@ -78,7 +78,7 @@ TEST_F(DistanceTest, AnAnswerTakesTwiceTheDelay) {
   EXPECT_GE(*round_trip, 2 * kDelay);
 }
 
-TEST_F(DistanceTest, MuchIsOnItsWayAtOnceAndComesWholeAndInOrder) {
+TEST_F(DistanceTest, BulkDataIsPipelinedAndArrivesIntact) {
   const Ends ends;
   std::string sent;
   for (int i = 0; sent.size() < 20'000'000; ++i) sent += std::to_string(i) + ' ';
@@ -97,7 +97,7 @@ TEST_F(DistanceTest, MuchIsOnItsWayAtOnceAndComesWholeAndInOrder) {
   EXPECT_TRUE(got == sent) << got.size() << " of " << sent.size() << " bytes";
 }
 
-TEST_F(DistanceTest, TheOtherWayStaysOpenAfterOneHasEnded) {
+TEST_F(DistanceTest, SupportsHalfClose) {
   const Ends ends;
   shutdown(ends.near, SHUT_WR);
   EXPECT_EQ(ReadToEnd(ends.far), "");
@@ -106,7 +106,7 @@ TEST_F(DistanceTest, TheOtherWayStaysOpenAfterOneHasEnded) {
   EXPECT_EQ(ReadToEnd(ends.near), "still");
 }
 
-TEST_F(DistanceTest, WhereNobodyListensAConnectionBreaks) {
+TEST_F(DistanceTest, AConnectionToAClosedPortFails) {
   const int socket = ::socket(AF_INET, SOCK_STREAM, 0);
   sockaddr_in nobody{};
   nobody.sin_family = AF_INET;

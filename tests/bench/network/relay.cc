@@ -1,6 +1,6 @@
 #include "tests/bench/network/relay.h"
 
-#include <netinet/in.h>  // Before the kernel's headers, which then leave out what it has.
+#include <netinet/in.h>  // Before the kernel headers, which then omit duplicate definitions.
 
 #include <linux/netfilter_ipv4.h>
 #include <netinet/tcp.h>
@@ -29,7 +29,7 @@ using std::chrono::steady_clock;
 
 constexpr size_t kReadBytes = size_t{1} << 18;
 
-// One connection: who made it, and whom it was to reach.
+// One relayed connection: the sockets to the client and to its original destination.
 struct Pair {
   explicit Pair(std::array<int, 2> both) : ends(both) {}
   ~Pair() {
@@ -39,16 +39,16 @@ struct Pair {
   Pair& operator=(const Pair&) = delete;
 
   const std::array<int, 2> ends;
-  std::array<std::deque<std::string>, 2> unsent;  // What is due at that end, and did not fit.
-  std::array<bool, 2> last{};                     // Nothing comes after `unsent`.
-  std::array<bool, 2> ended{};                    // All is sent there.
+  std::array<std::deque<std::string>, 2> unsent;  // Data due at that end but not yet accepted.
+  std::array<bool, 2> last{};                     // End of stream follows `unsent`.
+  std::array<bool, 2> ended{};                    // All data has been sent to that end.
 };
 
 struct Piece {
   steady_clock::time_point due;
   std::shared_ptr<Pair> pair;
   size_t to;
-  std::string bytes;  // None: the end.
+  std::string bytes;  // Empty: end of stream.
 };
 
 class Relay {
@@ -67,7 +67,7 @@ class Relay {
         if (events[i].data.fd == listener_) {
           Accept();
         } else if (auto it = pairs_.find(events[i].data.fd); it != pairs_.end()) {
-          const std::shared_ptr<Pair> pair = it->second;  // It may be over after the first call.
+          const std::shared_ptr<Pair> pair = it->second;  // The first call may erase the entry.
           const size_t end = pair->ends[0] == events[i].data.fd ? 0 : 1;
           if ((events[i].events & ~EPOLLOUT) != 0) {
             Read(pair, end, (events[i].events & (EPOLLRDHUP | EPOLLHUP | EPOLLERR)) != 0);
@@ -80,7 +80,7 @@ class Relay {
   }
 
  private:
-  // All pieces wait equally long, so the first is due first.
+  // All pieces have the same delay, so the queue is ordered by due time.
   int Wait(std::array<epoll_event, 64>* events) const {
     timespec left{};
     if (!pieces_.empty()) {
@@ -109,14 +109,14 @@ class Relay {
     for (int end : pair->ends) {
       const int yes = 1;
       setsockopt(end, IPPROTO_TCP, TCP_NODELAY, &yes, sizeof yes);
-      // Each change is told once.
+      // Edge-triggered: each change is reported once.
       epoll_event event{.events = EPOLLIN | EPOLLOUT | EPOLLRDHUP | EPOLLET, .data = {.fd = end}};
       pairs_[end] = pair;
       ASSENT_CHECK(epoll_ctl(epoll_, EPOLL_CTL_ADD, end, &event) == 0);
     }
   }
 
-  // `ended`: nothing comes after what is there.
+  // `ended`: no data follows the bytes already received.
   void Read(const std::shared_ptr<Pair>& pair, size_t from, bool ended) {
     while (true) {
       const ssize_t got = recv(pair->ends[from], buffer_.data(), buffer_.size(), MSG_DONTWAIT);
@@ -124,7 +124,7 @@ class Relay {
       const size_t size = got > 0 ? static_cast<size_t>(got) : 0;
       pieces_.push_back(
           {steady_clock::now() + delay_, pair, 1 - from, std::string(buffer_.data(), size)});
-      // What comes later is told again.
+      // epoll reports later data with a new event.
       if (size == 0 || (size < buffer_.size() && !ended)) return;
     }
   }
@@ -148,9 +148,9 @@ class Relay {
       std::string& first = unsent.front();
       const ssize_t sent =
           send(pair->ends[to], first.data(), first.size(), MSG_NOSIGNAL | MSG_DONTWAIT);
-      if (sent < 0 && errno == EAGAIN) return;  // It is told when there is room.
+      if (sent < 0 && errno == EAGAIN) return;  // epoll reports when it is writable.
       if (sent < 0) {
-        unsent.clear();  // Nobody reads any more.
+        unsent.clear();  // The peer no longer reads.
       } else if (static_cast<size_t>(sent) < first.size()) {
         first.erase(0, static_cast<size_t>(sent));
       } else {
@@ -168,14 +168,14 @@ class Relay {
   const nanoseconds delay_;
   const int epoll_;
   std::vector<char> buffer_ = std::vector<char>(kReadBytes);
-  std::unordered_map<int, std::shared_ptr<Pair>> pairs_;  // By each of both ends.
+  std::unordered_map<int, std::shared_ptr<Pair>> pairs_;  // Keyed by both descriptors.
   std::deque<Piece> pieces_;
 };
 
 }  // namespace
 
 void RunRelay(int listener, nanoseconds delay) {
-  prctl(PR_SET_TIMERSLACK, 1);  // Else the kernel may wake us 50 us late.
+  prctl(PR_SET_TIMERSLACK, 1);  // Otherwise the kernel may wake the thread 50 us late.
   Relay(listener, delay).Run();
 }
 

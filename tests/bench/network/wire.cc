@@ -30,7 +30,7 @@ using std::chrono::milliseconds;
 using std::chrono::nanoseconds;
 using std::chrono::steady_clock;
 
-// Transactions begun before as many are committed; fewer than live_transactions_max.
+// The number of transactions begun before they are committed; below live_transactions_max.
 constexpr int kLiveAtOnce = 4000;
 
 nanoseconds CpuOf(pid_t pid) {
@@ -46,7 +46,7 @@ uint64_t OwnWaits() {
   return static_cast<uint64_t>(usage.ru_nvcsw);
 }
 
-// Sums over its threads; one that has ended is not counted, but none ends while it is measured.
+// Sums over the process's threads. Exited threads are missed, but none exits during a measurement.
 uint64_t WaitsOf(pid_t pid) {
   uint64_t waits = 0;
   std::error_code error;
@@ -63,7 +63,7 @@ uint64_t WaitsOf(pid_t pid) {
   return waits;
 }
 
-// What both ends have used from its making to Stop.
+// The resource usage of both ends from construction to Stop.
 class Meter {
  public:
   using Servers = std::vector<std::unique_ptr<test_support::AssentdProcess>>;
@@ -127,7 +127,7 @@ client::AppSession SessionWithoutServer(uint64_t connection_id) {
   return {connection_id, start, [told] { return *told; }};
 }
 
-// Runs `work` once in each of `hands`' threads; the first error, if any.
+// Runs `work` in one thread for each of `hands`. Returns the first error, if any.
 Status InThreads(std::vector<Hand>& hands, const std::function<Status(Hand&)>& work) {
   std::vector<std::thread> threads;
   threads.reserve(hands.size());
@@ -197,7 +197,7 @@ class WireBenchImpl final : public WireBench {
  private:
   Status Calls(WireOp op, milliseconds length, WireCost* cost);
   Status Link(milliseconds length, WireCost* cost);
-  // One transaction; its gtrid.
+  // Runs one transaction and returns its gtrid.
   using Commit = Result<std::string> (WireBenchImpl::*)(Hand& hand);
   Status Transactions(Commit commit, milliseconds length, WireCost* cost);
   Result<std::string> CommitRegistered(Hand& hand);
@@ -206,7 +206,7 @@ class WireBenchImpl final : public WireBench {
   Status Bare(milliseconds length, WireCost* cost);
   Status Lock(milliseconds length, WireCost* cost);
   Status NeedAgent();
-  // Nobody leads two groups more than another.
+  // Whether all groups have leaders, and the nodes' leader counts differ by at most one.
   bool AreSpread();
 
   const std::unique_ptr<test_support::TempDir> dir_;
@@ -430,7 +430,7 @@ Result<std::unique_ptr<WireBench>> WireBench::Start(const WireSide& side) {
   test_support::AssentdOptions options;
   options.bin_dir = side.bin_dir;
   options.settings["log_level"] = test_support::TomlString("warning");
-  if (side.bin_dir.empty()) options.settings["locks"] = "true";  // Others may be older than it.
+  if (side.bin_dir.empty()) options.settings["locks"] = "true";  // Other builds may predate it.
   if (side.groups > 1) options.settings["groups"] = std::to_string(side.groups);
   Meter::Servers servers;
   if (side.nodes == 1) {
@@ -448,7 +448,7 @@ Result<std::unique_ptr<WireBench>> WireBench::Start(const WireSide& side) {
   client::ClientOptions client_options;
   client_options.begin_retry_for = test_support::kHangTimeout;
   for (const auto& server : servers) {
-    // It says that it is ready at level info.
+    // The server logs its readiness at level info.
     if (Status status = server->Launch(); !status.ok()) return status;
     client_options.endpoints.push_back(server->endpoint());
   }

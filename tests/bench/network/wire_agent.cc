@@ -90,7 +90,7 @@ Status WireAgent::Register(const std::string& gtrid_text) {
     Ask(next_request_, *gtrid, &said);
     waiting_.emplace(next_request_++, waiter);
   }
-  leader->link->Send(std::move(said));  // Without the lock, which the answers need.
+  leader->link->Send(std::move(said));  // Outside the lock, which the response handler needs.
   MutexLock lock(mutex_);
   while (!waiter->status) {
     if (!waiter->answered.WaitUntil(mutex_, until)) {
@@ -168,7 +168,7 @@ void WireAgent::Hear(const link::AgentOutput& said, link::AgentInput* reply) {
       if (auto waiter = Hear(answer, reply)) answered.push_back(std::move(waiter));
     }
   }
-  // Without the lock, for which they would only wait again.
+  // Notify outside the lock, so that the waiters do not block on it.
   for (const auto& waiter : answered) waiter->answered.NotifyOne();
 }
 

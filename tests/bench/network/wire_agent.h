@@ -1,4 +1,4 @@
-// An agent without databases: the real links, and behind them a thread that says yes to everything.
+// An agent without databases: real links, and a thread that approves every request.
 #pragma once
 
 #include <atomic>
@@ -20,15 +20,15 @@ namespace assent::bench {
 
 class WireAgent {
  public:
-  // What it serves.
+  // The resource that it serves.
   static constexpr const char* kResource = "wire";
 
-  // Dials; use it once WaitWelcomed has answered true.
+  // Starts connecting. The agent is usable once WaitWelcomed has returned true.
   explicit WireAgent(const std::string& coordinator,
                      std::shared_ptr<rpc::RenewedChannelCredentials> credentials =
                          *rpc::RenewedChannelCredentials::Make({}))
       : WireAgent(std::vector<std::string>{coordinator}, 1, std::move(credentials)) {}
-  // The nodes of a cluster, each with so many groups.
+  // Connects to the nodes of a cluster, each of which has `groups` groups.
   WireAgent(const std::vector<std::string>& coordinators, uint32_t groups,
             std::shared_ptr<rpc::RenewedChannelCredentials> credentials =
                 *rpc::RenewedChannelCredentials::Make({}));
@@ -36,20 +36,20 @@ class WireAgent {
   WireAgent(const WireAgent&) = delete;
   WireAgent& operator=(const WireAgent&) = delete;
 
-  // By all that it has dialled.
+  // Waits for a welcome on every link.
   bool WaitWelcomed(std::chrono::milliseconds most) EXCLUDES(mutex_);
 
-  // Which of the nodes leads each group; none: nobody that is known.
+  // The leader node of each group, if known.
   std::vector<std::optional<size_t>> Leaders() EXCLUDES(mutex_);
 
-  // Registers one branch of the transaction and waits for the answer: its gid, or the error.
+  // Registers one branch of the transaction, and waits for its gid or an error.
   Status Register(const std::string& gtrid_text) EXCLUDES(mutex_);
 
-  // How many votes it was asked for.
+  // The number of votes requested from this agent.
   uint64_t votes() const { return votes_.load(); }
 
-  // Registers the same branch of each transaction again and again, one request of each under way at
-  // a time, until `length` has passed; answers how many answers came and how long each took.
+  // Repeatedly registers the same branch of each transaction, with one request in flight for each,
+  // until `length` has passed. Returns the number of responses and their latencies.
   struct Echo {
     uint64_t answers = 0;
     Histogram latency;
@@ -58,13 +58,13 @@ class WireAgent {
                                  std::chrono::milliseconds length) EXCLUDES(mutex_);
 
  private:
-  // One call of Register. Each has a condition of its own: woken together, they would cost more
-  // than what is measured.
+  // One call of Register. Each has its own condition variable, because waking all waiters would
+  // cost more than the measured operation.
   struct Waiter {
     CondVar answered;
     std::optional<Status> status;
   };
-  struct Loop {  // One request that is sent anew when it is answered.
+  struct Loop {  // A request that is resent after each response.
     Gtrid gtrid;
     MonotonicTime sent{};
   };
@@ -84,7 +84,7 @@ class WireAgent {
   Seat* LeaderOf(uint32_t group) REQUIRES(mutex_);
   bool AllWelcomed() const REQUIRES(mutex_);
   void Hear(const link::AgentOutput& said, link::AgentInput* reply) EXCLUDES(mutex_);
-  // Answers who is to be woken, if anybody is.
+  // Returns the waiter to wake, if any.
   std::shared_ptr<Waiter> Hear(const link::RegisterAnswer& answer, link::AgentInput* reply)
       REQUIRES(mutex_);
   static void Ask(uint64_t request, const Gtrid& gtrid, link::AgentInput* said);
@@ -101,7 +101,7 @@ class WireAgent {
   Status echo_failed_ GUARDED_BY(mutex_);
   std::atomic<uint64_t> votes_ = 0;
   const uint32_t groups_;
-  std::vector<Seat> seats_;  // The links never change; what is known of them does, under the mutex.
+  std::vector<Seat> seats_;  // The links never change; their state does, under the mutex.
   std::thread thread_;
 };
 

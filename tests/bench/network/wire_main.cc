@@ -1,6 +1,6 @@
 // assent-wire-bench: the cost of one Begin, one Commit, one round trip of an agent's link, and of a
 // whole transaction, in latency and in processor time of either end. Several builds of assentd can
-// be measured in turns, so that a busy machine troubles each alike.
+// be measured in alternation, so that machine load affects them equally.
 
 #include <csignal>
 #include <cstdio>
@@ -37,7 +37,7 @@ double RateOf(const WireCost& cost) {
   return static_cast<double>(cost.calls) * 1e9 / static_cast<double>(cost.wall.count());
 }
 
-// Medians over the rounds, in microseconds a call.
+// Prints medians over the rounds, in microseconds per call.
 void Print(const std::string& side, const std::vector<WireCost>& costs) {
   auto median = [&](auto&& of) {
     std::vector<double> values;

@@ -10,8 +10,8 @@
 namespace assent::bench {
 namespace {
 
-// As long as the names of Assent's branches: both databases compare the name of a branch that is
-// ended with those of the others.
+// The same length as Assent's gids, because both databases compare the name of a branch being
+// finished with those of the other branches.
 Gid NameIn(const Ledger& ledger, int number) {
   return {.gtrid = {.cluster = "hand",
                     .incarnation = 1,

@@ -1,5 +1,5 @@
-// What recovery is compared with: branches that were prepared by hand in databases of their own,
-// and a loop that commits them.
+// The baseline for recovery: branches prepared directly in separate databases, and a loop that
+// commits them.
 #pragma once
 
 #include <chrono>
@@ -14,14 +14,13 @@ namespace assent::bench {
 
 class BareLoop {
  public:
-  // Takes the databases of `house` and stops the rest of it. `preparers`: how many threads call
-  // Prepare; `sessions`: how many commit.
+  // Takes over the databases of `house` and stops its other processes. `preparers`: the number of
+  // threads that call Prepare; `sessions`: the number that commit.
   static Result<std::unique_ptr<BareLoop>> Make(House house, int preparers, int sessions);
 
-  // A branch with this statement in each database, named by `number`: 0, 1, 2 and so on.
+  // Prepares a branch with this statement in each database, named by `number`: 0, 1, 2 and so on.
   Status Prepare(int thread, int number, const std::string& statement);
-  // Commits the branches from `first` to before `end` in one database, and answers how long it
-  // took.
+  // Commits the branches [first, end) in one database, and returns the elapsed time.
   Result<std::chrono::duration<double>> Commit(bool in_postgres, int first, int end);
   std::vector<pid_t> servers() const;
 

@@ -1,4 +1,4 @@
-// assent-bench: what a distributed transaction costs, beside the same work committed by hand. It
+// assent-bench: compares a distributed transaction with the same work committed without Assent. It
 // starts private databases, a coordinator and two agents; see tests/bench/transfer.
 
 #include <algorithm>
@@ -57,7 +57,7 @@ void PrintFigures(const char* what, const std::string& table) {
   if (!table.empty()) std::printf("\n%s:\n%s", what, table.c_str());
 }
 
-// Nothing where no name is given.
+// Does nothing if `name` is empty.
 bool Write(const std::string& name, const std::string& text) {
   if (name.empty()) return true;
   std::ofstream file(name);

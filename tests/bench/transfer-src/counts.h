@@ -1,4 +1,4 @@
-// What the programs and the databases have counted.
+// Reads the counters of the servers and the databases.
 #pragma once
 
 #include <string>
@@ -9,9 +9,9 @@
 
 namespace assent::bench {
 
-// Since each was started: protocol messages on the agents' links, the gRPC messages that carried
-// them, and forced writes of the coordinator's log (all three by the /metrics of assentd, and left
-// out where it has none); forced writes of either database. UNAVAILABLE: one could not be asked.
+// Totals since startup: protocol messages on the agents' links, the gRPC messages that carried
+// them, and forced writes of the coordinator's log (all three from assentd's /metrics, and omitted
+// if it has none); forced writes of each database. UNAVAILABLE: a query failed.
 Result<Figures> ReadCounts(const test_support::Deployment& deployment);
 
 // The sum of all series of a counter in a page of Prometheus' text format. 0 if there are none.

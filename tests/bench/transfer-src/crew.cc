@@ -15,11 +15,11 @@ namespace {
 
 using std::chrono::steady_clock;
 
-// A thread's own until it is joined.
+// The state of one thread, private to it until it is joined.
 struct Hand {
   std::unique_ptr<Worker> worker;
   int64_t account = 0;
-  bool until_decided = false;  // Its latency ends there.
+  bool until_decided = false;  // Latency is measured up to the decision.
   Tally tally;
   Status status;
 };

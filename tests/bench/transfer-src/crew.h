@@ -1,5 +1,5 @@
-// Those who make the transfers of one measurement, all at once: threads of ours with a Worker each,
-// or another program.
+// The concurrent workers of one measurement: threads of this process with a Worker each, or another
+// program.
 #pragma once
 
 #include <sys/types.h>
@@ -19,8 +19,8 @@
 
 namespace assent::bench {
 
-// Ids of one measurement lie apart from those of others, and of one worker from those of others: a
-// transfer's is the account's number times this, and so many came before it.
+// Keeps the id ranges of the workers disjoint: a transfer's id is the account number times this
+// constant, plus the number of the worker's earlier transfers.
 inline constexpr int64_t kIdsPerWorker = int64_t{1} << 32;
 
 // The time from now to `measure_from` is warm-up.
@@ -29,11 +29,11 @@ struct Times {
   std::chrono::steady_clock::time_point end;
 };
 
-// What one worker did, on its own account.
+// The results of one worker.
 struct Tally {
-  Histogram histogram;                  // Of transfers that ended while it was measured.
-  std::array<Histogram, kCalls> calls;  // Of the same ones.
-  int64_t to_mariadb = 0;               // The sum of what was committed, also outside of that time.
+  Histogram histogram;                  // Transfers that ended in the measured interval.
+  std::array<Histogram, kCalls> calls;  // The calls of those transfers.
+  int64_t to_mariadb = 0;               // The sum committed, also outside that interval.
   uint64_t committed = 0;               // As above.
   uint64_t aborted = 0;
 };
@@ -42,10 +42,10 @@ struct Tally {
 class Crew {
  public:
   virtual ~Crew() = default;
-  // Begins no transfer after `times.end`, and returns when the last is over: one tally for each
-  // worker, by account. Once.
+  // Starts no transfer after `times.end`, and returns when the last has ended, with one tally for
+  // each worker, in account order. Call once.
   virtual Result<std::vector<Tally>> Work(const Times& times) = 0;
-  // The program that it works in, whose processor time is the client's.
+  // The process that runs the workers. Its CPU time counts as the client's.
   virtual pid_t pid() const = 0;
 };
 
@@ -58,14 +58,14 @@ struct Mode {
   bool watched = false;                  // By Onlookers.
   std::vector<std::string> baselines{};  // Modes that it is compared with, besides the reference.
   bool external = false;                 // It needs a Runner, and is measured only on request.
-  bool one_writer = false;               // Only the first database of PostgreSQL changes.
+  bool one_writer = false;               // Only the first PostgreSQL database changes.
   bool services = false;                 // It supports only two databases.
 };
 
 const std::vector<Mode>& Modes();
 
-// With "-watched" behind its name: while everybody looks on. INVALID_ARGUMENT: no such mode; the
-// message lists those there are.
+// The suffix "-watched" adds monitoring load (Onlookers). INVALID_ARGUMENT: no such mode; the
+// message lists the valid ones.
 Result<Mode> FindMode(const std::string& name);
 
 // The mode that all others are compared with.

@@ -1,4 +1,4 @@
-// Where transfers are made: databases, coordinators and agents, and how workers reach them.
+// The benchmark's deployment: databases, coordinators and agents, and the workers' access to them.
 #pragma once
 
 #include <chrono>
@@ -20,9 +20,9 @@ class Runner;
 
 struct HouseOptions {
   int coordinators = 1;
-  int branches = 2;  // Of each transfer: one in MariaDB, the others in databases of PostgreSQL.
+  int branches = 2;  // Per transfer: one in MariaDB, the others in PostgreSQL databases.
   client::Acknowledgement ack = client::Acknowledgement::kApplied;
-  int in_doubt_max = 0;     // Transactions that are to be prepared at once; 0: as many as work.
+  int in_doubt_max = 0;     // The most transactions prepared at once; 0: enough for the workers.
   int finish_sessions = 0;  // Of each agent; 0: its default.
   std::chrono::milliseconds finish_grace{0};  // Of the coordinators; 0: their default.
   std::string bin_dir;                        // Of assentd and assent-agent; empty: this build's.
@@ -35,10 +35,10 @@ struct Ledger {
   client::Agent agent;
 };
 
-// What all workers share. Outlives them.
+// The state shared by all workers. Outlives them.
 struct House {
   std::unique_ptr<test_support::Deployment> deployment;
-  // Of the databases of PostgreSQL that Deployment does not have: each has an agent of its own.
+  // For the PostgreSQL databases that Deployment lacks. Each has its own agent.
   std::unique_ptr<test_support::TempDir> dir;
   std::vector<std::unique_ptr<test_support::AgentProcess>> more_agents;
 
@@ -58,9 +58,9 @@ Result<House> StartHouse(const HouseOptions& options);
 Result<int64_t> CountConnections(const House& house);
 inline constexpr int64_t kCountingConnections = 2;
 
-// Runs it in every database.
+// Runs `sql` in every database.
 Status InAll(const House& house, const std::string& sql);
-// Those of a transfer.
+// Creates the tables that a transfer uses.
 Status CreateTables(const House& house);
 
 }  // namespace assent::bench

@@ -1,4 +1,4 @@
-// A Prometheus and an open console, both in a hurry: what they cost those who work.
+// Simulates Prometheus and an open console that poll frequently, to measure their overhead.
 #pragma once
 
 #include <thread>
@@ -9,13 +9,13 @@
 
 namespace assent::bench {
 
-// Until it ends, each second, reads the metrics of every program and what the console shows.
+// Reads every program's metrics and the console's data each second, until it is destroyed.
 class Onlookers {
  public:
   explicit Onlookers(const House& house);
   ~Onlookers();
 
-  // What went wrong first, if anything did.
+  // The first error, if any.
   Status trouble() const EXCLUDES(mutex_);
 
  private:

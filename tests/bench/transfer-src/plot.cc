@@ -10,23 +10,23 @@
 namespace assent::bench {
 namespace {
 
-// In pixels, of which the picture has kWidth by kHeight.
+// In pixels. The image is kWidth by kHeight.
 constexpr double kWidth = 800;
 constexpr double kHeight = 420;
 constexpr double kLeft = 64;
-constexpr double kRight = 560;  // The names of the modes stand behind it.
+constexpr double kRight = 560;  // The mode labels are to the right of it.
 constexpr double kTop = 76;
 constexpr double kBottom = 364;
 constexpr double kLabelX = kRight + 28;
 constexpr double kLabelDistance = 19;
 constexpr double kTickDistance = 24;  // Wider than a number of two digits.
 
-// One line's colour on a light and on a dark ground.
+// One line's colour on a light and on a dark background.
 struct Colour {
   const char* light;
   const char* dark;
 };
-// By the place of a mode in Modes(), so that it has the same one in every picture.
+// Indexed by a mode's position in Modes(), so that it has the same colour in every plot.
 constexpr std::array<Colour, 10> kColours = {{{"#1f2328", "#f0f6fc"},
                                               {"#6e7781", "#9198a1"},
                                               {"#9a6700", "#d29922"},
@@ -78,7 +78,8 @@ std::string Pixels(double value) {
   return text;
 }
 
-// Of a scale that ends above `highest` after four to ten steps of 1, 2 or 5 times a power of ten.
+// The grid step, 1, 2 or 5 times a power of ten, of an axis that ends above `highest` after four to
+// ten steps.
 double StepFor(double highest) {
   double step = 1;
   for (double power = 1;; power *= 10) {
@@ -153,7 +154,7 @@ class Picture {
            "\" role=\"img\" aria-labelledby=\"title desc\">\n";
   }
   std::string Title() const { return "Committed transfers per second"; }
-  // Also for those who can't see the lines.
+  // The title and the description, also for screen readers.
   std::string Words() const {
     std::string text = "<title id=\"title\">" + Title() + "</title>\n<desc id=\"desc\">";
     if (!conditions_.empty()) text += "With " + conditions_ + ". ";
@@ -217,7 +218,7 @@ class Picture {
     }
     return text;
   }
-  // Each mode's name stands where its line ends, or is led to from there.
+  // Each mode's label is at the end of its line, or joined to it by a leader line.
   std::string Labels() const {
     std::vector<std::pair<double, const Series*>> by_height;
     for (const Series& series : all_) by_height.emplace_back(series.points.back().y, &series);
@@ -246,7 +247,7 @@ class Picture {
 
   std::vector<Series> all_;
   const std::string conditions_;
-  std::map<int, double> columns_;  // Where each concurrency stands.
+  std::map<int, double> columns_;  // The x coordinate of each concurrency.
   double step_ = 1;                // Between two lines of the grid.
   double top_value_ = 1;
 };
@@ -254,7 +255,7 @@ class Picture {
 }  // namespace
 
 std::vector<double> Spread(std::vector<double> wanted, double distance, double top, double bottom) {
-  // Neighbours that are too near become one block around the middle of what they want.
+  // Labels that are too close merge into a block centred on their preferred positions.
   struct Block {
     double middle;
     double count;

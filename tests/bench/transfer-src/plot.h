@@ -1,4 +1,4 @@
-// The table of transfers as a picture: one line for each mode.
+// Plots the transfer results, with one line for each mode.
 #pragma once
 
 #include <string>
@@ -8,13 +8,13 @@
 
 namespace assent::bench {
 
-// An SVG with transfers per second over concurrency. It follows the reader's light or dark colours,
-// and says in words (<desc>) what the lines show. `conditions` stands below the title, such as
-// "3 coordinators"; it may be empty.
+// Returns an SVG of transfers per second against concurrency. It follows the viewer's light or dark
+// colour scheme, and describes the lines in <desc>. `conditions` is the subtitle, such as "3
+// coordinators"; it may be empty.
 std::string Plot(const std::vector<Line>& lines, const std::string& conditions);
 
-// Where the middles of labels go that want to stand at `wanted` (ascending): at least `distance`
-// apart, between `top` and `bottom`, and no farther away than that takes.
+// Returns the centres of labels whose preferred positions are `wanted` (ascending): at least
+// `distance` apart, between `top` and `bottom`, and moved no farther than necessary.
 std::vector<double> Spread(std::vector<double> wanted, double distance, double top, double bottom);
 
 }  // namespace assent::bench

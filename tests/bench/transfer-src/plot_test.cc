@@ -24,7 +24,7 @@ std::vector<Line> FourModes() {
           {.mode = "three-phase", .concurrency = 8, .per_second = 428}};
 }
 
-// All first groups of what matches.
+// The first capture group of every match.
 std::vector<std::string> Found(const std::string& text, const std::string& pattern) {
   const std::regex regex(pattern);
   std::vector<std::string> found;
@@ -34,7 +34,7 @@ std::vector<std::string> Found(const std::string& text, const std::string& patte
   return found;
 }
 
-TEST(SpreadTest, MovesOnlyWhatIsTooNear) {
+TEST(SpreadTest, MovesOnlyLabelsThatAreTooClose) {
   EXPECT_THAT(Spread({100, 200, 202, 300}, 20, 0, 400), ElementsAre(100, 191, 211, 300));
   // The three that are pushed together reach the fourth.
   EXPECT_THAT(Spread({100, 100, 100, 125}, 20, 0, 400), ElementsAre(76.25, 96.25, 116.25, 136.25));
@@ -64,7 +64,7 @@ TEST(PlotTest, NamesDoNotOverlap) {
   }
 }
 
-TEST(PlotTest, SaysInWordsWhatItShows) {
+TEST(PlotTest, HasATextDescription) {
   const std::string svg = Plot(FourModes(), "3 coordinators");
   EXPECT_THAT(svg, HasSubstr("aria-labelledby=\"title desc\""));
   EXPECT_THAT(svg, HasSubstr("<title id=\"title\">Committed transfers per second</title>"));
@@ -78,7 +78,7 @@ TEST(PlotTest, AModeKeepsItsColour) {
   EXPECT_EQ(Found(Plot(FourModes(), ""), "class=\"line (c[0-9]+)\"").at(2), name);
   const std::vector<std::string> colours =
       Found(Plot(agent_held, ""), "\\." + name + " \\{ stroke: (#[0-9a-f]{6})");
-  ASSERT_EQ(colours.size(), 2u);  // On a light ground and on a dark one.
+  ASSERT_EQ(colours.size(), 2u);  // For a light and a dark background.
   EXPECT_NE(colours[0], colours[1]);
 }
 

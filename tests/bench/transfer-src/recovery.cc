@@ -41,7 +41,7 @@ Result<std::string> Run(Postgres& postgres, const std::string& sql) {
 
 using PostgresSessions = std::vector<std::unique_ptr<Postgres>>;
 
-// Makes transactions through one agent, one after the other, until it is told to stop.
+// Runs transactions through one agent, one at a time, until it is stopped.
 class Newcomer {
  public:
   // `first`: the number of its first transfer.
@@ -55,9 +55,9 @@ class Newcomer {
     stopped_ = true;
     if (thread_.joinable()) thread_.join();
   }
-  // That were committed, or are about to be.
+  // The number of transactions that are committed or about to be.
   int made() const { return made_; }
-  // After Stop: the median of what each took.
+  // The median latency. Call after Stop.
   Result<double> Milliseconds() const {
     constexpr size_t kLeast = 5;
     if (took_.size() >= kLeast) return Median(took_);
@@ -74,7 +74,7 @@ class Newcomer {
     while (!stopped_) {
       const auto began = steady_clock::now();
       if (Status made = Make(); !made.ok()) {
-        failure_ = made.message();  // Mostly that the agent does not serve its database yet.
+        failure_ = made.message();  // Usually the agent does not serve its database yet.
         std::this_thread::sleep_for(kLook);
         continue;
       }
@@ -114,7 +114,7 @@ class LeftInDoubt {
   LeftInDoubt(House house, const RecoveryOptions& options)
       : house_(std::move(house)), options_(options) {}
 
-  // `loop`: what it is compared with; null: with what new transactions usually take.
+  // `loop`: the baseline. If null, the baseline is the usual latency of new transactions.
   Result<std::vector<Recovered>> Measure(BareLoop* loop);
   Result<std::vector<double>> List();
 
@@ -122,11 +122,11 @@ class LeftInDoubt {
   Result<PostgresSessions> OpenPostgres(int count) const;
   // A transaction whose application dies as soon as it is decided.
   Status Leave(Postgres& postgres, int number) const;
-  // How many transfers a database holds, asked on a session that is open already.
+  // Counts the transfers in a database, on a session that is already open.
   using Count = std::function<Result<std::string>()>;
-  // Told how many the agent has committed, whenever it was looked. Its time is not the agent's.
+  // Called after each poll with the agent's commit count. Its time is not charged to the agent.
   using Between = std::function<Status(int done)>;
-  // From now until this agent has committed each transaction in its database.
+  // Measures the time until this agent has committed every transaction in its database.
   Status UntilAllCommitted(const std::string& agent, const Count& committed, Newcomer* beside,
                            const Between& between, Recovered* to) const;
   Status CompareWith(BareLoop& loop, bool in_postgres, const std::string& agent,
@@ -178,18 +178,18 @@ Status LeftInDoubt::Leave(Postgres& postgres, int number) const {
   return result.committed() ? Ok() : Unavailable("not committed: " + result.ToString());
 }
 
-// Asked often, the database itself would have more to do for that than for the commits: each look
-// goes through all prepared transactions for every row.
+// Polls the agent, because frequent queries would cost the database more than the commits do: each
+// query scans all prepared transactions for every row.
 Status LeftInDoubt::UntilAllCommitted(const std::string& agent, const Count& committed,
                                       Newcomer* beside, const Between& between,
                                       Recovered* to) const {
   double done = 0;
   double first = 0;
-  double step = 0;  // The most that were committed between two looks.
+  double step = 0;  // The most commits between two polls.
   while (done < options_.transactions) {
     if (to->by_agent > kPatience) return Unavailable("recovery timed out");
     const auto began = steady_clock::now();
-    // A look costs the agent time, so it is taken often only where the moment counts.
+    // Polling costs the agent time, so it is frequent only when precise timing matters.
     const bool soon = beside != nullptr || first == 0 || done + 2 * step >= options_.transactions;
     std::this_thread::sleep_for(soon ? kLook : kTurn);
     const double before = done;
@@ -199,7 +199,7 @@ Status LeftInDoubt::UntilAllCommitted(const std::string& agent, const Count& com
       done = page->Sum("assent_agent_verbs_total", {{"verb", "commit"}, {"answer", "done"}});
     }
     if (beside != nullptr) {
-      // What is new is not counted; the last ones are waited for without it.
+      // Exclude the new transactions, and stop them before the last branches are committed.
       done = std::max(0.0, done - beside->made());
       if (done > 0.98 * options_.transactions) beside->Stop();
     }
@@ -228,7 +228,7 @@ Status LeftInDoubt::CompareNewcomers(const std::string& agent, const Ledger& led
       agent, committed, &beside, [](int) { return Ok(); }, to);
   if (!ended.ok()) return ended;
   Newcomer usual(house_, ledger, 20 * options_.transactions);
-  std::this_thread::sleep_for(std::chrono::seconds(3));  // What is measured is this time.
+  std::this_thread::sleep_for(std::chrono::seconds(3));  // The measurement interval.
   usual.Stop();
   const auto then = beside.Milliseconds();
   const auto now = usual.Milliseconds();
@@ -276,8 +276,8 @@ Result<std::vector<double>> LeftInDoubt::List() {
   return Internal("the pages have " + std::to_string(listed) + " transactions");
 }
 
-// A virtual machine's speed changes from second to second. So the two take turns, each with the
-// machine to itself: the loop ends as many as the agent has ended in its last turn.
+// A virtual machine's speed changes from second to second, so the agent and the loop alternate,
+// each running alone. The loop commits as many branches as the agent did in its last turn.
 Status LeftInDoubt::CompareWith(BareLoop& loop, bool in_postgres, const std::string& agent,
                                 const Count& committed, Recovered* to) const {
   const test_support::Deployment& parts = *house_.deployment;
@@ -314,7 +314,7 @@ Result<std::vector<Recovered>> LeftInDoubt::Measure(BareLoop* loop) {
   });
   if (!left.ok()) return left;
   for (auto* agent : Agents()) agent->Kill9();
-  // Only now is what the applications left the agents' to end.
+  // Only now shorten the grace period, so that the agents may finish the abandoned branches.
   house_.deployment->coordinator().Terminate();
   Status again = house_.deployment->coordinator().Start({{"ASSENT_FINISH_GRACE_MS", "10"}});
   if (!again.ok()) return again;
@@ -338,7 +338,7 @@ Result<std::vector<Recovered>> LeftInDoubt::Measure(BareLoop* loop) {
 
 Result<House> HouseFor(const RecoveryOptions& options) {
   HouseOptions to;
-  to.in_doubt_max = 2 * options.transactions;  // A full database takes no new ones.
+  to.in_doubt_max = 2 * options.transactions;  // A full database rejects new prepares.
   to.finish_sessions = options.sessions;
   to.finish_grace = std::chrono::minutes(10);
   return StartHouse(to);

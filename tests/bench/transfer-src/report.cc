@@ -56,7 +56,7 @@ const Figure* Find(const Figures& figures, const std::string& name) {
 std::vector<std::string> NamesOf(const std::vector<Line>& lines, Figures Line::*figures) {
   std::vector<std::string> names;
   for (const Line& line : lines) {
-    // A name that is new stands behind the one that it follows in its own line.
+    // A new name is inserted after its predecessor in its own line.
     auto place = names.begin();
     for (const Figure& figure : line.*figures) {
       auto known = std::find(names.begin(), names.end(), figure.name);
@@ -73,7 +73,7 @@ double Milliseconds(std::chrono::microseconds time) {
   return static_cast<double>(time.count()) / 1000;
 }
 
-// To as many steps in one; a division, so that 847.3 prints as such.
+// Rounds to a multiple of 1/steps. Divides, so that 847.3 prints as such.
 double Rounded(double value, double steps) { return std::round(value * steps) / steps; }
 
 ordered_json ToJson(const Figures& figures) {

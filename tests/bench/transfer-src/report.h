@@ -1,4 +1,4 @@
-// Medians over the rounds, as a table for people and as JSON for machines.
+// Medians over the rounds, as a table and as JSON.
 #pragma once
 
 #include <chrono>
@@ -19,8 +19,8 @@ struct Line {
   std::chrono::microseconds p50{0};
   std::chrono::microseconds p99{0};
   uint64_t aborted = 0;  // In all rounds.
-  // Of per_second to that of kReferenceMode at the same concurrency: the median of the ratios
-  // within each round, where both had the machine's load of the same minute. None: not measured.
+  // per_second over that of kReferenceMode at the same concurrency, if measured. It is the median
+  // of the per-round ratios, so both sides ran under similar machine load.
   std::optional<double> ratio;
   Figures calls;  // As in Measurement, each the median over the rounds.
   Figures cpu;
@@ -39,7 +39,7 @@ std::string Table(const std::vector<Line>& lines);
 std::string FiguresTable(const std::vector<Line>& lines, Figures Line::*figures,
                          const std::string& total);
 
-// In which way a run differs from one with default flags: "3 coordinators, ...". Empty: in none.
+// How a run differs from one with default flags: "3 coordinators, ...". Empty if it does not.
 std::string Conditions(const TransferOptions& options);
 
 // {"bench": "transfer", "results": [...], "ratios": {"agent_held_over_raw_c1": 0.5, ...}, ...}.

@@ -83,7 +83,7 @@ TEST(ReportTest, FiguresHaveTheMediansOfTheirRounds) {
   EXPECT_THAT(table, HasSubstr("| agent-held          |   200.00 |    10.00 |   210.00 |\n"));
 }
 
-TEST(ReportTest, FiguresThatOneModeLacksStandInTheirOrder) {
+TEST(ReportTest, FiguresThatOneModeLacksKeepTheirOrder) {
   std::vector<Line> lines(2);
   lines[0] = {.mode = "raw-seq", .calls = {{"start", 1}, {"finish", 3}}};
   lines[1] = {.mode = "app-held", .calls = {{"Begin", 9}, {"start", 1}, {"Commit", 2}}};
@@ -100,7 +100,7 @@ TEST(ReportTest, JsonHasTheFigures) {
   EXPECT_DOUBLE_EQ(json["results"][2]["call_p50_ms"]["Commit"], 4);
 }
 
-TEST(ReportTest, ConditionsAreWhatIsNotUsual) {
+TEST(ReportTest, ConditionsListNonDefaultOptions) {
   EXPECT_EQ(Conditions({}), "");
   TransferOptions options;
   options.house = {.coordinators = 3, .branches = 5, .ack = client::Acknowledgement::kDecided};
@@ -109,7 +109,7 @@ TEST(ReportTest, ConditionsAreWhatIsNotUsual) {
             "3 coordinators, 5 branches, 0.5 ms apart, acknowledged when decided");
 }
 
-TEST(FiguresTest, RisesArePerTransfer) {
+TEST(FiguresTest, IncreasesArePerTransfer) {
   Figures risen = Risen({{"a", 10}, {"b", 1}}, {{"b", 5}, {"a", 10}, {"new", 7}}, 2);
   ASSERT_EQ(risen.size(), 2u);
   EXPECT_EQ(risen[0].name, "b");
@@ -129,7 +129,7 @@ TEST(CountsTest, AllSeriesOfACounterAreSummedUp) {
   EXPECT_DOUBLE_EQ(SumOf(page, "other_total"), 0);
 }
 
-TEST(ProcessorTimeTest, ReadsTheFieldsBehindAnyName) {
+TEST(ProcessorTimeTest, ReadsTheFieldsAfterAnyName) {
   auto ticks =
       ParseStat("17 (a) b (c)) S 1 17 17 0 -1 4194560 1 2 3 4 500 60 7 8 20 0 1 0 99 4096\n");
   ASSERT_TRUE(ticks.ok()) << ticks.status().ToString();

@@ -17,8 +17,8 @@ namespace assent::bench {
 //   tests/bench/runners/LANGUAGE FOLDER PORT MODE COORDINATORS RESOURCE=AGENT=URL...
 //
 // POST /open?workers=N opens the connections. POST /work?warmup_ms=W&length_ms=L makes transfers
-// and closes them. It returns a line for each worker: the number of commits, their sum in MariaDB,
-// and the microseconds of each transfer that ended within the L after the W.
+// and closes the connections. It returns a line for each worker: the number of commits, their sum
+// in MariaDB, and the microseconds of each transfer that ended in the L ms after the warm-up.
 class Runner {
  public:
   // `folder` has the programs. If it is empty, ASSENT_BENCH_RUNNERS or this checkout has them.
@@ -29,7 +29,7 @@ class Runner {
   Runner(const Runner&) = delete;
   Runner& operator=(const Runner&) = delete;
 
-  // The body of the answer to POST `what`; UNAVAILABLE with what went wrong there.
+  // Returns the response body of POST `what`, or UNAVAILABLE with the runner's error.
   Result<std::string> Ask(const std::string& what, std::chrono::milliseconds timeout) const;
   pid_t pid() const { return process_->pid(); }
 

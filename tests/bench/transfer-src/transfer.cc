@@ -29,7 +29,7 @@ constexpr milliseconds kWarmupStep{5'000};
 // More would starve a JIT compiler on a small machine.
 constexpr int kFirstWarmupWorkers = 3;
 
-// What one measurement brought, with the processors' time while it was measured.
+// The results of one measurement, with the CPU time used in the measured interval.
 struct Worked {
   std::vector<Tally> tallies;
   Figures before;
@@ -90,7 +90,7 @@ class Bench {
  private:
   const Deployment& deployment() const { return *house_.deployment; }
   Status FillTables(int accounts) const;
-  // Waits until the coordinator has nothing under way.
+  // Waits until the coordinator has no transaction in progress.
   Status WaitAllEnded() const;
   Status Check(const std::vector<Tally>& tallies, bool one_writer) const;
   Status CheckOne(const std::string& database, const Result<Rows>& transfers,
@@ -102,7 +102,7 @@ class Bench {
 };
 
 Status Bench::FillTables(int accounts) const {
-  // Each begins with the same small tables, so that none pays for what came before.
+  // Every measurement starts with the same small tables, so that earlier ones do not slow it.
   for (const char* table : {"accounts", "transfers"}) {
     if (Status done = InAll(house_, std::string("TRUNCATE TABLE ") + table); !done.ok())
       return done;
@@ -132,7 +132,7 @@ Result<Measurement> Bench::Measure(const Mode& mode, int concurrency, millisecon
   if (!worked.ok()) return worked.status();
   if (onlookers && !onlookers->trouble().ok()) return onlookers->trouble();
   onlookers.reset();
-  // PostgreSQL's sessions say what they have counted when they end, at the latest.
+  // PostgreSQL sessions flush their statistics at the latest when they end.
   crew->reset();
   const std::vector<Tally>& tallies = worked->tallies;
   if (Status ended = WaitAllEnded(); !ended.ok()) return ended;
@@ -291,7 +291,7 @@ Result<std::vector<Measurement>> RunTransfer(const TransferOptions& options,
   std::vector<Measurement> all;
   for (int round = 1; round <= options.rounds; ++round) {
     for (int concurrency : options.concurrencies) {
-      // Each in its turn comes first, so that none always follows the same other one.
+      // Rotate the order, so that no mode always runs after the same one.
       for (size_t turn = 0; turn < turns.size(); ++turn) {
         const auto& [mode, on] = turns[(turn + static_cast<size_t>(round - 1)) % turns.size()];
         auto measured = on->Measure(mode, concurrency, options.length);

@@ -1,4 +1,4 @@
-// The bench "transfer": every mode at every concurrency, in turns, on the same databases.
+// The transfer benchmark: every mode at every concurrency, in alternation, on the same databases.
 #pragma once
 
 #include <chrono>
@@ -16,15 +16,14 @@ namespace assent::bench {
 struct TransferOptions {
   std::vector<Mode> modes;
   std::vector<int> concurrencies = {1, 8, 32};
-  std::chrono::milliseconds length{
-      5'000};  // Of one measurement; a fifth of it, before, is warm-up.
+  std::chrono::milliseconds length{5'000};  // Per measurement, after a warm-up of a fifth of this.
   int rounds = 3;
   std::chrono::milliseconds runner_warmup{0};  // 0: until its JIT compiler is idle.
   HouseOptions house;
-  // Between every two programs. Distance (tests/bench/network/distance.h) has put it there already.
+  // Between any two programs. Already applied by Distance (tests/bench/network/distance.h).
   std::chrono::microseconds delay{0};
-  // The folder of another build's servers. They get databases of their own, on which each mode is
-  // also measured, with kOtherBuild behind its name.
+  // The folder of another build's servers. They get their own databases, on which each mode is also
+  // measured, with kOtherBuild appended to its name.
   std::string against;
   // The tests/bench/runners of that build's checkout. Without it, runners measure only this build.
   std::string against_runners;
@@ -45,10 +44,10 @@ struct Measurement {
   Figures counts;  // Per committed transfer, from the first one until all were over.
 };
 
-// Starts the house, measures, and after each measurement compares what was committed with what the
-// databases hold: the sum of all balances, each worker's account, the number of transfers, that
-// nothing is left prepared, and that the coordinator has nothing under way. `heard` is told of each
-// measurement at once. The error says what went wrong, and in which measurement.
+// Starts the deployment and runs the measurements. After each, checks the databases against the
+// reported commits (the sum of all balances, each worker's account, the number of transfers), and
+// that nothing is left prepared or in progress at the coordinator. Calls `heard` as soon as each
+// measurement ends. An error names the failure and its measurement.
 Result<std::vector<Measurement>> RunTransfer(const TransferOptions& options,
                                              const std::function<void(const Measurement&)>& heard);
 

@@ -8,8 +8,8 @@
 namespace assent::bench {
 namespace {
 
-// RunTransfer itself compares what was told committed with what the databases hold.
-TEST(Transfer, EveryModeCommitsAndForcesWhatItSays) {
+// RunTransfer itself checks the reported commits against the databases.
+TEST(Transfer, EveryModeCommitsWithTheExpectedForcedWrites) {
   TransferOptions options{
       .concurrencies = {1}, .length = std::chrono::milliseconds(1500), .rounds = 1};
   for (const Mode& mode : Modes()) {

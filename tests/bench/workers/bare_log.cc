@@ -16,7 +16,7 @@ namespace assent::bench {
 namespace {
 
 constexpr size_t kRecordBytes = 128;
-// Written beforehand, and round and round, so that forcing a record changes nothing about the file.
+// Prewritten and reused as a ring, so that forcing a record changes no file metadata.
 constexpr off_t kFileBytes = 4 << 20;
 // Only between nodes is there more than one byte to read.
 using Bytes = std::array<BareLog::Ask, 256>;
@@ -33,7 +33,7 @@ Result<std::unique_ptr<BareLog>> BareLog::Open(const std::string& file) {
   auto log = std::make_unique<BareLog>(*std::move(port));
   if (file.empty()) return log;
   log->file_ = net::Fd(::open(file.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600));
-  // Page by page: of a larger write the kernel may make one unit, and force all of it each time.
+  // Page by page: the kernel may cache a larger write as one unit, and flush all of it each time.
   const std::string page(4096, '\0');
   for (off_t at = 0; at < kFileBytes; at += std::ssize(page)) {
     if (::write(log->file_.get(), page.data(), page.size()) != std::ssize(page))
@@ -70,7 +70,7 @@ Result<std::unique_ptr<BareLog>> BareLog::Start(const std::string& file, int nod
 void BareLog::Launch() {
   thread_ = std::thread([this] {
     Serve();
-    port_.Shut();  // After a failure nobody is to wait for an answer.
+    port_.Shut();  // After a failure, no client may be left waiting for a response.
   });
 }
 

@@ -1,6 +1,6 @@
-// The least that any coordinator in another process has to do for a transaction: read a message,
-// force a record to disk, and answer. All who wait share one forced write. It speaks no protocol,
-// knows nothing of transactions and could recover none.
+// The minimum work of any out-of-process coordinator for a transaction: read a message, force a
+// record to disk, and respond. All waiting clients share one forced write. It has no protocol, no
+// transaction state and no recovery.
 #pragma once
 
 #include <atomic>
@@ -20,7 +20,7 @@ class BareLog {
   enum class Ask : char {
     kRecord,  // Answered when a record is on the disks of a majority of the nodes.
     kEcho,    // Answered at once.
-    kCommit,  // kRecord, with a round trip to another thread before and behind it, as to an agent.
+    kCommit,  // kRecord, with a round trip to another thread before and after it, as to an agent.
   };
 
   // Listens on loopback. Each node is a thread, and writes a file whose name begins with `file`.
@@ -34,11 +34,11 @@ class BareLog {
   Result<net::Fd> Connect() const { return port_.Connect(); }
   // The same for kEcho alone, to a thread that never waits for the disk.
   Result<net::Fd> ConnectEcho() const { return agent_.log->Connect(); }
-  // Returns when it is answered.
+  // Blocks until the response arrives.
   static Status Call(const net::Fd& connection, Ask ask);
   static Status Record(const net::Fd& connection) { return Call(connection, Ask::kRecord); }
 
-  // How many nodes have forced at least so many records. To followers a batch is one record.
+  // The number of nodes that have forced at least `records`. To followers a batch is one record.
   int Holding(uint64_t records) const;
 
  private:
@@ -47,7 +47,7 @@ class BareLog {
     net::Fd connection;
     size_t unanswered = 0;
   };
-  // What was read in one turn.
+  // The requests read in one iteration.
   struct Batch {
     std::vector<const net::Fd*> waiting;  // Once for each record.
     bool commits = false;
@@ -58,7 +58,7 @@ class BareLog {
   static Result<Peer> StartPeer(const std::string& file);
   void Launch();
   void Serve();
-  // These are false when the connection, the disk or a peer has failed.
+  // These return false if the connection, the disk or a peer has failed.
   static bool Read(const net::Fd& connection, Batch* batch);
   bool Answer(const Batch& batch);
   bool Force(size_t records);

@@ -7,7 +7,7 @@
 namespace assent::bench {
 namespace {
 
-// A bare log that answered early would make every mode beside it look slower than it is.
+// A bare log that responded early would make every mode compared with it look slower than it is.
 TEST(BareLog, AnswersOnceAMajorityHasForcedTheRecord) {
   for (const int nodes : {1, 3, 5}) {
     const test_support::TempDir dir;

@@ -1,4 +1,4 @@
-// Where the time of one transfer goes, as its worker sees it.
+// The latency breakdown of one transfer, measured by its worker.
 #pragma once
 
 #include <array>
@@ -29,7 +29,7 @@ class CallTimes {
     last_ = std::chrono::steady_clock::now();
     times_ = {};
   }
-  // The time since the last End, or since Begin, was this call's.
+  // Attributes the time since the last End, or since Begin, to this call.
   void End(Call call) {
     const auto now = std::chrono::steady_clock::now();
     times_[static_cast<size_t>(call)] += now - last_;
@@ -38,7 +38,7 @@ class CallTimes {
   void Set(Call call, std::chrono::nanoseconds time) { times_[static_cast<size_t>(call)] = time; }
   // Zero: not made.
   const std::array<std::chrono::nanoseconds, kCalls>& times() const { return times_; }
-  // What followed a durable decision; zero in a mode that makes none.
+  // The time spent after the durable decision; zero in a mode that makes none.
   std::chrono::nanoseconds AfterDecision() const {
     if (times_[static_cast<size_t>(Call::kCommit)].count() == 0) return {};
     return times_[static_cast<size_t>(Call::kFinish)];

@@ -1,5 +1,5 @@
 // A transfer with the statements of self-voting sessions and the bare log of raw-logged. With the
-// guards, it is what app-held would cost if libassent and assentd only sent the statements, passed
+// guards, it shows the cost of app-held if libassent and assentd only sent the statements, passed
 // one message and forced one record.
 #include <memory>
 #include <string>
@@ -63,7 +63,7 @@ class CheckedWorker final : public Worker {
   }
 
  private:
-  // The gids are of another cluster than the bench's, so that its agents leave them alone.
+  // The gids name a different cluster, so that the benchmark's agents ignore them.
   void Name(int64_t id) {
     statements_.clear();
     const auto add = [&](const adapters::Kind& kind, uint64_t connection_id) {
@@ -85,7 +85,7 @@ class CheckedWorker final : public Worker {
       last.commit = "BEGIN NOT ATOMIC " + last.check_primary + "; " + last.commit + "; END";
   }
 
-  // One step in all databases at once; `text` makes it of a branch's statements.
+  // Runs one step in all databases at once; `text` builds its SQL from a branch's statements.
   template <typename Text>
   Status Each(const Text& text) {
     size_t next = 0;

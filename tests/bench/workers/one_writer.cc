@@ -1,4 +1,4 @@
-// Half a transfer: its two statements in one database of PostgreSQL, on the worker's connection.
+// Half a transfer: its two statements in one PostgreSQL database, on the worker's connection.
 #include "tests/bench/workers/sessions.h"
 
 namespace assent::bench {

@@ -1,5 +1,5 @@
-// Two-phase commit by hand: no coordinator, nothing that would find the outcome again after
-// a crash. What the databases alone cost.
+// Two-phase commit without a coordinator or crash recovery. Measures the cost of the databases
+// alone.
 #include <memory>
 #include <utility>
 
@@ -17,7 +17,7 @@ class RawWorker final : public Worker {
 
   Status Transfer(int64_t id) override {
     const std::string name = "raw-" + std::to_string(id);
-    // Names of prepared transactions are the server's, not a database's.
+    // Names of prepared transactions must be unique across all databases of a server.
     auto in = [&name](const Postgres& postgres) {
       return '\'' + name + '-' + postgres.database() + '\'';
     };

@@ -32,7 +32,7 @@ class Postgres {
   Status Start(const std::string& sql);
   Status StartUpdate(int64_t change, int64_t account);
   Status StartInsert(int64_t id, int64_t account, int64_t change);
-  // The first field of what was answered, or "".
+  // The first field of the result, or "".
   Result<std::string> WaitTold();
   Status Wait() { return WaitTold().status(); }
 
@@ -71,7 +71,7 @@ class Mariadb {
   uint64_t connection_id_ = 0;
 };
 
-// One connection to each database of the house. They run each step concurrently, without a thread:
+// One connection to each of the databases. They run each step concurrently, without a thread:
 // PostgreSQL gets its request, MariaDB runs the same step, and then PostgreSQL's result is read.
 class Sessions {
  public:
@@ -81,7 +81,8 @@ class Sessions {
   const std::vector<std::unique_ptr<Postgres>>& postgres() const { return postgres_; }
   Mariadb& mariadb() { return *mariadb_; }
 
-  // `start` starts a request at one database of PostgreSQL, `run` runs one at MariaDB. A failure.
+  // `start` starts a request in one PostgreSQL database, and `run` runs one in MariaDB. Returns an
+  // error if any request fails.
   template <typename Start, typename Run>
   Status All(const Start& start, const Run& run) {
     for (const auto& postgres : postgres_) {
@@ -95,7 +96,7 @@ class Sessions {
     return in_mariadb;
   }
 
-  // The work of a transfer, which all sessions stand in the right transaction for.
+  // Runs the statements of a transfer. Every session must already be in its transaction.
   Status Work(int64_t id, int64_t account);
 
  private:

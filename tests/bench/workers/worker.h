@@ -1,5 +1,5 @@
-// One way to make a transfer, and what a thread needs to make it. A new mode is a row in crew.cc
-// and a maker.
+// The interface of a transfer mode, and its per-thread state. A new mode needs a row in crew.cc and
+// a factory function.
 #pragma once
 
 #include <cstdint>
@@ -15,7 +15,7 @@
 namespace assent::bench {
 
 // The same work in every mode: in each database one UPDATE of the worker's own account and one
-// INSERT of the transfer. An amount of 1 goes from each database of PostgreSQL to MariaDB for even
+// INSERT of the transfer. An amount of 1 goes from each PostgreSQL database to MariaDB for even
 // ids, and back for odd ones.
 inline int64_t PostgresChange(int64_t id) { return id % 2 == 0 ? -1 : 1; }
 inline int64_t MariadbChange(const House& house, int64_t id) {
@@ -33,12 +33,12 @@ inline constexpr TransferSql kMariadbSql{
     "UPDATE accounts SET balance = balance + ? WHERE id = ?",
     "INSERT INTO transfers(id, account, amount) VALUES (?, ?, ?)"};
 
-// One thread's; its connections are open when it is made.
+// Used by one thread. Its connections are open once it is created.
 class Worker {
  public:
   virtual ~Worker() = default;
-  // `id` is fresh. OK: committed, in both databases. ABORTED: in neither. Anything else ends the
-  // bench.
+  // `id` must be unused. OK: committed in both databases. ABORTED: in neither. Any other status
+  // ends the benchmark.
   virtual Status Transfer(int64_t id) = 0;
 
   // Of the last transfer that was committed.
@@ -52,7 +52,7 @@ class Worker {
 // INTERNAL.
 Status ToStatus(const client::CommitResult& result, client::Acknowledgement ack);
 
-// `account` exists in both databases and is nobody else's.
+// `account` exists in both databases, and no other worker uses it.
 using MakeWorker =
     std::function<Result<std::unique_ptr<Worker>>(const House& house, int64_t account)>;
 
