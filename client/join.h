@@ -25,7 +25,7 @@ struct [[nodiscard]] JoinResult {
   bool replayed = false;
   // With `replayed`: `result` is empty because it did not fit into the transaction's 1 MiB.
   bool result_dropped = false;
-  // What the body of RunJoin or ServeCall threw, if anything.
+  // The exception that the body of RunJoin or ServeCall threw, if any.
   std::exception_ptr exception;
   // With JoinOptions::call_id: unless it is empty, send it as the reply's kReceiptMetadataKey.
   std::string receipt = {};

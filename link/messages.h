@@ -300,7 +300,7 @@ struct VoterAsked {
 };
 struct InspectedBranch {
   Gid gid;
-  std::string evidence{};  // Of its vote, if on record.
+  std::string evidence{};  // The evidence of its vote, if recorded.
 };
 // An operator's request to inspect these prepared branches.
 struct InspectAsked {

@@ -14,7 +14,7 @@ enum class State : uint8_t { kOk, kWarning, kUnknown, kProblem };
 std::string StateName(State state);
 inline bool NeedsOperator(State state) { return state >= State::kUnknown; }
 
-// What the subject of a finding names.
+// The type of a finding's subject.
 enum class Scope : uint8_t { kCluster, kNode, kResource };
 
 struct Kind {

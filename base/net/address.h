@@ -12,7 +12,7 @@ namespace assent::net {
 
 // The kernel's limit for the path of a unix socket (sun_path without its final NUL).
 inline constexpr size_t kUnixPathBytesMax = 107;
-// What the address of a unix socket begins with.
+// The prefix of a unix socket address.
 inline constexpr std::string_view kUnixScheme = "unix:";
 
 struct HostPort {

@@ -8,7 +8,7 @@ namespace assent::rpc {
 // Call before the first ServerBuilder of the process; repeats do nothing. Thread-safe.
 void EnableHealthAndReflection();
 
-// What grpc.health.v1.Health answers, for all services of `server`. Serving is the default.
+// Sets the grpc.health.v1.Health status of all services of `server`. Serving is the default.
 void SetServing(grpc::Server& server, bool serving);
 
 }  // namespace assent::rpc

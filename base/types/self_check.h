@@ -27,7 +27,7 @@ struct SelfFacts {
   int64_t disk_bytes = 0;                   // 0: not sampled yet, or no disk is used.
   int64_t disk_needed_bytes = 100'000'000;  // With less an operator must act.
   std::string without_room;                 // The consequence: "without any, ...".
-  // In seconds since 1970, by what an operator calls the certificate: its option, or
+  // In seconds since 1970, keyed by the name that an operator knows: the certificate's option, or
   // "coordinator host:port".
   std::map<std::string, int64_t> certificate_ends;
   int64_t now = 0;  // Likewise.

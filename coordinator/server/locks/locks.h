@@ -41,7 +41,7 @@ class Locks {
   void Watch(WatchLockCall& call);
   void List(ListLocksCall& call);
 
-  // ---- What happens ----
+  // ---- Events ----
   // A record was applied, and changed these locks. `own`: as in LockQueues.
   void Applied(const std::vector<std::string>& names, const std::vector<LockChange>& own = {});
   // As LockQueues::TransactionOver.

@@ -79,7 +79,7 @@ class NodePackageTest : public testing::Test {
     project_ = project;
   }
 
-  // What the programs of project/ read.
+  // The environment variables that the programs in project/ read.
   static Environment Places() {
     std::string coordinators;
     for (const std::string& endpoint : house->endpoints()) {
@@ -134,7 +134,7 @@ class NodePackageTest : public testing::Test {
     return said;
   }
 
-  // What account 2 of MariaDB has, once nothing is in doubt.
+  // The balance of account 2 in MariaDB, once nothing is in doubt.
   static int64_t Given() {
     auto left = house->WaitNothingPrepared(kHangTimeout);
     EXPECT_TRUE(left.ok() && *left == 0);

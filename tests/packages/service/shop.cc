@@ -18,7 +18,7 @@ std::vector<std::string> Split(const std::string& text) {
   return parts;
 }
 
-// What `account` of that database gains is noted beside it.
+// Adds `gain` to `account` in the branch's database, and records the change there.
 bool Move(WorkResult<Branch> branch, const std::string& one, const std::string& two, int gain,
           int account, const std::string& gtrid) {
   return branch.ok() &&

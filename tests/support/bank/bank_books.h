@@ -50,10 +50,10 @@ struct BankReport {
 };
 
 // Fills the counts and sums of `report` and adds a problem for each violation:
-// a transfer that some of the databases lack; one told COMMITTED that is not there, or told ABORTED
-// that is; one whose client was left with UNKNOWN; one that no client began; parts that don't
-// match; an account (it began with `initial_balance`) that its transfers don't explain; a changed
-// sum. `databases`: by their names.
+// a transfer that some of the databases lack; one reported COMMITTED that is missing, or reported
+// ABORTED that is present; one whose client was left with UNKNOWN; one that no client began; parts
+// that don't match; an account (it began with `initial_balance`) that its transfers don't explain;
+// a changed sum. `databases` is keyed by name.
 void CompareBooks(const std::vector<ToldTransfer>& told,
                   const std::map<std::string, Books>& databases, int64_t initial_balance,
                   BankReport* report);

@@ -79,7 +79,7 @@ class Mysqld {
   std::string DataDir() const { return dir_.File("my"); }
   std::string TmpDir() const { return dir_.File("tmp"); }
   Status MakeDirectories();
-  // Makes both, then runs what fills the first, as the server's user.
+  // Creates both directories, then runs `tool` as the server's user to initialize the first.
   Status MakeData(const Argv& tool);
   // The first start, with kDatabase in the end. The error carries the server's log.
   Status StartFirst(const std::vector<std::string>& statements = {});
