@@ -143,7 +143,7 @@ class Transaction(Handle):
         calls release(connection) after the block; after a join, from a background thread when the
         outcome is known. The connection may be closed by then.
 
-        contended: tells whether other work waits for the pool, so that a join gives way."""
+        contended: returns whether other work waits for the pool, so that a join releases early."""
         connection: T = finish(self._core.borrow(resource, acquire, release, contended))
         return connection
 

@@ -35,7 +35,7 @@ class Middleware:
         self._app = app
         self._client = client
         self._fails = fails
-        self._serial = next(_serials)  # Tells the applications of one server apart.
+        self._serial = next(_serials)  # Distinguishes the applications of one server.
         self._door = Door(functools.partial(for_wsgi.handle, self))
 
     def __call__(self, environ: Environ, start_response: Callable[..., Any]) -> Iterable[bytes]:

@@ -21,7 +21,7 @@ class Line(models.Model):  # type: ignore[misc]
 
 
 class Payment(models.Model):  # type: ignore[misc]
-    id = models.UUIDField(primary_key=True)  # That of its try.
+    id = models.UUIDField(primary_key=True)  # The id of its try.
     order_key = models.SlugField(max_length=64)
     amount = models.PositiveBigIntegerField()
     state = models.CharField(max_length=16, default="reserved")  # Later paid or cancelled.

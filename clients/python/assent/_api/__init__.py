@@ -1,1 +1,1 @@
-"""What the blocking and the asyncio API have in common."""
+"""Code shared by the blocking and asyncio APIs."""

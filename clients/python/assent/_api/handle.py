@@ -1,4 +1,4 @@
-"""What Transaction and AsyncTransaction have in common."""
+"""The base class of Transaction and AsyncTransaction."""
 import functools
 import inspect
 from typing import Any, Callable, Dict, Iterable, List, Optional, Sequence, TypeVar, Union, cast
@@ -85,7 +85,7 @@ def headers() -> Dict[str, str]:
 
 
 class Handle:
-    # Tells an integration of each on_commit callback, so that a savepoint can withdraw it.
+    # Notifies an integration of each on_commit callback, so that a savepoint can withdraw it.
     _note_callback: Optional[Callable[[Callable[[], Any]], None]] = None
 
     def __init__(self, core: Unit) -> None:
@@ -157,8 +157,8 @@ class Handle:
         self._join("set_result").set_result(value)
 
     def reply_headers(self) -> Dict[str, str]:
-        """After the end of a join, also one that has raised: the headers or gRPC trailers for its
-        reply. They hold the receipt, if the caller has asked for one and is due one."""
+        """Returns the headers or gRPC trailers for the reply of a join that has ended, even with an
+        exception. They contain the join's receipt, if the caller requested one and it exists."""
         join = self._join("reply_headers")
         if join.public is not None:
             raise InvalidArgument("reply_headers() was called inside the join: call it after the "

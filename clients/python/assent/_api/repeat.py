@@ -1,4 +1,4 @@
-"""Does a piece of work again, as a new transaction, while that is worth while."""
+"""Retries work in a new transaction after a transient error, for a limited time."""
 import time
 from typing import Any, Callable, Dict, List, Optional
 

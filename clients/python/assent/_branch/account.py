@@ -1,4 +1,4 @@
-"""What a caller has seen of its collected calls (docs/internals/resumed-joins.md)."""
+"""A caller's record of its collected calls (docs/internals/resumed-joins.md)."""
 import enum
 import threading
 from dataclasses import dataclass
@@ -28,7 +28,8 @@ class Entry:
     name: str  # For messages.
     request: Optional[Hashable]  # Equal for the retries of a request with an idempotency key.
     acknowledged: bool
-    is_abandoned: Optional[Callable[[], bool]]  # Nobody waits for the job that makes it.
+    # Whether the program has stopped waiting for the call's job.
+    is_abandoned: Optional[Callable[[], bool]]
     started: int
     ended: int = START
     state: State = State.RUNNING
@@ -37,7 +38,7 @@ class Entry:
 
 
 class Account:
-    """That of one transaction or join. It does no I/O, and any thread may use it."""
+    """The calls of one transaction or join. It does no I/O, and is thread-safe."""
 
     def __init__(self) -> None:
         self._lock = threading.RLock()  # Garbage collection may roll a Session back.

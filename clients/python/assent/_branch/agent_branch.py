@@ -20,13 +20,13 @@ from ..outcome import Abort, AbortCause, BranchCause
 from ..v1 import branch_service_pb2 as wire
 from ..v1 import common_pb2
 
-_STATEMENTS_MAX = 100   # What an agent takes in one call.
-_GROUP_BYTES = 8 << 20  # Half of what it takes in one message.
+_STATEMENTS_MAX = 100   # The agent's limit for one call.
+_GROUP_BYTES = 8 << 20  # Half of the agent's message size limit.
 
 
 @dataclass(frozen=True)
 class Statement:
-    """As the user writes it."""
+    """A statement as the application passes it."""
 
     sql: str
     parameters: Any = ()
@@ -42,7 +42,7 @@ class Statement:
 
 @dataclass(frozen=True)
 class Place:
-    """Where a branch belongs, and by whom it is served."""
+    """The transaction and resource of a branch, and the agents that serve it."""
 
     gtrid: str
     token: str = field(repr=False)
@@ -53,7 +53,7 @@ class Place:
 
 
 def _in_groups(statements: Sequence[wire.Statement]) -> List[List[wire.Statement]]:
-    """As an agent takes them in one call."""
+    """Splits the statements into groups within the agent's limits for one call."""
     groups: List[List[wire.Statement]] = [[]]
     size = 0
     for statement in statements:
@@ -66,17 +66,17 @@ def _in_groups(statements: Sequence[wire.Statement]) -> List[List[wire.Statement
 
 
 def to_abort(resource: str, refusal: Any) -> Abort:
-    """Of a StatementError or a BranchRefusal."""
+    """Converts a StatementError or a BranchRefusal."""
     return Abort(AbortCause.BRANCH_VOTED_NO, resource, known(BranchCause, refusal.cause),
                  refusal.database_code, refusal.message)
 
 
 class AgentBranch:
-    """One thing at a time: calls wait for each other."""
+    """Concurrent calls run one at a time."""
 
     def __init__(self, io: Io, place: Place, open_id: str, options: SessionOptions,
                  registered: Optional[Any]) -> None:
-        """`registered`: what Begin answered, if it registered this branch."""
+        """`registered`: the branch in the reply to Begin, if Begin registered it."""
         self.ticket: Optional[common_pb2.Ticket] = None
         self._place = place
         self._request = wire.OpenRequest(
@@ -136,12 +136,12 @@ class AgentBranch:
             return self._rows
 
     async def settle(self) -> None:
-        """Waits for what is under way here."""
+        """Waits for the running call, and discards unread rows."""
         async with self._lock:
             await self._drain()
 
     async def _ready(self, statements: Sequence[Statement]) -> List[wire.Statement]:
-        """The statements, when they can be sent."""
+        """Waits until the branch accepts a call, and encodes the statements."""
         await self._drain()
         place = self._place
         if self._prepared:
@@ -156,7 +156,7 @@ class AgentBranch:
         return [statement.to_wire(postgresql) for statement in statements]
 
     async def _drain(self) -> None:
-        """Drops rows that nobody has read: before their end the branch takes no other call."""
+        """Discards unread rows: the branch accepts no other call until the stream ends."""
         while self._rows is not None:
             await self._rows.next()
 
@@ -208,7 +208,7 @@ class AgentBranch:
         return Aborted(abort.refusal, gtrid=self._place.gtrid, abort=abort)
 
     def lost(self, error: grpc.RpcError) -> Error:
-        """Of a stream: it is never repeated."""
+        """Returns the error for a failed stream, which is never retried."""
         assert self._server is not None
         failure = read(error, f"ExecuteStream at agent {self._server.address}")
         return explain(AgentFailed(failure, unclear=not failure.answered), self._place.gtrid,
@@ -219,7 +219,7 @@ class AgentBranch:
 
 
 class RowStream:
-    """The rows of a large result, as the database gives them."""
+    """The streamed rows of a large result."""
 
     def __init__(self, branch: AgentBranch, parts: Parts, more_results: List[Rows]) -> None:
         self._more_results = more_results
@@ -237,7 +237,7 @@ class RowStream:
         except grpc.RpcError as error:
             self._end()
             raise self._branch.lost(error) from error
-        except BaseException:  # Cancelled: what the branch has done by now, nobody can tell.
+        except BaseException:  # Cancelled: the state of the branch is unknown.
             self._parts.cancel()
             self._end()
             raise

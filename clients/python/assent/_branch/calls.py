@@ -20,7 +20,7 @@ class _Unit(Protocol):
 
 
 class Calls:
-    """Those of one unit. Unlike headers that the application has read, each has a known end."""
+    """The calls of one unit. Unlike headers that the application has read, each has a known end."""
 
     def __init__(self, unit: _Unit, account: Account) -> None:
         self._unit = weakref.ref(unit)
@@ -80,7 +80,7 @@ class Calls:
 
 
 class Savepoints:
-    """The moments at which those of one connection were set."""
+    """The moments at which the savepoints of one connection were set."""
 
     def __init__(self) -> None:
         self._moments: Dict[str, int] = {}

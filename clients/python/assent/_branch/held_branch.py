@@ -47,7 +47,7 @@ class HeldBranch:
         return self._session.state is State.PREPARED
 
     async def let_go(self) -> None:
-        """Afterwards no session of this process is tied to the branch."""
+        """Leaves the branch to its agent. No session of this process is tied to it afterwards."""
         await self._session.leave_to_agent()
 
     async def give_back(self) -> None:

@@ -24,7 +24,7 @@ from .own_vote import OwnVote
 
 T = TypeVar("T")
 
-# Seconds that a rollback waits for a running statement before it gives the connection up.
+# Seconds that a rollback waits for a running statement before it closes the connection.
 _STATEMENT_WAIT = 1.0
 # Seconds for which a connection that has passed check_primary begins branches without it.
 _CHECK_INTERVAL = 1.0
@@ -43,10 +43,10 @@ def _diagnosis(error: BaseException, phase: Phase = Phase.STATEMENT) -> Diagnosi
 class State(enum.Enum):
     NEW = enum.auto()
     TAKEN = enum.auto()     # The connection is ready for a branch.
-    WORKING = enum.auto()   # PREPARE was not sent: the work may be given up at will.
-    PREPARED = enum.auto()  # PREPARE was sent, and had its effect, or may have had it.
+    WORKING = enum.auto()   # PREPARE was not sent, so a rollback is safe.
+    PREPARED = enum.auto()  # PREPARE was sent, and has or may have taken effect.
     COMMITTING = enum.auto()  # A one-phase COMMIT may have been sent.
-    OVER = enum.auto()      # The connection is the user's again.
+    OVER = enum.auto()      # The connection is returned to the application.
 
 
 class OwnBranch:
@@ -63,7 +63,7 @@ class OwnBranch:
         self.vote = OwnVote(self.driver.session, (client, self.resource))
         self.used = False  # The branch was begun on the connection, or that was tried.
         self.local = False  # Its transaction has begun, and is not a branch (see member.py).
-        self.discarded = False  # The connection was closed instead of being given back.
+        self.discarded = False  # The connection was closed instead of being returned.
         self.escaped = False  # The application ended the transaction on it.
         self.missing = False  # The prepared branch was gone at its commit.
         self.commit_refused = False  # That commit has certainly had no effect.
@@ -237,7 +237,7 @@ class OwnBranch:
         return [f"BEGIN NOT ATOMIC {text}; END" if self.compound else text]
 
     async def prepare(self) -> Optional[Aborted]:
-        """Why the transaction can't be committed, if so."""
+        """Returns the reason if the transaction can't commit."""
         if self.state is not State.WORKING:
             return None
         try:
@@ -332,7 +332,7 @@ class OwnBranch:
                 self.escaped = _diagnosis(ended).has(Condition.BRANCH_LEFT)
             demotion = await self._try(self._xa_checks)
             error, lost = demotion or error, demotion is None
-            # Whatever has removed the mark unseen would abort every transaction.
+            # The undetected loss of the mark would recur, and abort every transaction.
             self.driver.session.lose_mark(permanently=lost)
             self.driver.session.reset()
         self.guard.last_failure = from_driver(self.resource, f"{verb} failed on its connection",
@@ -376,7 +376,7 @@ class OwnBranch:
                 await self._close()
 
     async def abandon(self) -> None:
-        """Gives the work up, unless it may be prepared."""
+        """Rolls the branch back, unless it may be prepared."""
         async with self._starting:
             if self.state is State.TAKEN:
                 await self._give_back(None)
@@ -480,8 +480,8 @@ class OwnBranch:
         return bool(self._sql.trap_token) and self._sql.trap_token in str(error)
 
     async def leave_to_agent(self) -> None:
-        """Of a prepared branch. Where that is tied to its session, nobody else may use it: a pool
-        that resets it would take the work along."""
+        """Leaves a prepared branch to its agent. A session that the branch is tied to is closed,
+        because a reset by a pool would discard the work."""
         if self.state is State.PREPARED:
             self.state = State.OVER
             await (self._close() if self._sql.tied_to_session else self._give_back(None))
@@ -508,10 +508,10 @@ class OwnBranch:
         return failed
 
     async def _give_back(self, error: Optional[Exception]) -> None:
-        """`error`: of what ended the branch there."""
+        """`error`: the failure, if any, of the statement that ended the branch."""
         self.state = State.OVER
         if error is not None and self._sql.tied_to_session:
-            await self._close()  # Some rest of the branch may be on it.
+            await self._close()  # The session may still hold part of the branch.
             return
         try:
             with exempt(self.driver.connection):

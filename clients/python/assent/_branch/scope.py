@@ -14,7 +14,7 @@ from .guard import Guard
 
 
 class Scope(ABC):
-    """What guards need to know of a transaction or join."""
+    """The state of a transaction or join that guards need."""
 
     pending = False  # It only stands in for a unit, which resolve() would create.
     integrated = False  # An integration decides which of its framework's databases take part.

@@ -9,7 +9,7 @@ from .guard import Guard, late_work
 
 
 def inherited_guards() -> List[Guard]:
-    """Those of the units that the caller belongs to, innermost first."""
+    """The guards of the units that the caller belongs to, innermost first."""
     return [guard for unit in (*scope.units(), threads.starter()) if unit for guard in unit.guards]
 
 

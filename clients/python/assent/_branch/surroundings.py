@@ -8,7 +8,7 @@ from weakref import WeakKeyDictionary
 
 
 class Lifetime:
-    """That of one transaction. Unlike an entry, it remains known to work that outlives it."""
+    """The lifetime of one transaction. Unlike an entry, it is visible to work that outlives it."""
 
     def __init__(self, shared: Any) -> None:
         """`shared`: the state of the transaction's client."""
@@ -23,8 +23,9 @@ class Lifetime:
 
 
 class Request:
-    """What AnyIO's workers have opened for one HTTP request. FastAPI runs each blocking dependency
-    there, in a context that the path operation function does not inherit."""
+    """The entries and lifetimes that AnyIO's workers have opened for one HTTP request. FastAPI runs
+    each blocking dependency there, in a context that the path operation function does not
+    inherit."""
 
     def __init__(self) -> None:
         self.lock = threading.Lock()
@@ -65,7 +66,7 @@ def restore(token: "Token[Optional[Surroundings]]") -> None:
 
 
 def with_request() -> Surroundings:
-    """The current ones, and what their request has open at this moment."""
+    """The current surroundings, plus the open entries and lifetimes of their request."""
     found = current()
     if (request := found.request) is None:
         return found

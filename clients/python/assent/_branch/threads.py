@@ -50,7 +50,7 @@ def job() -> Optional[Job]:
 
 
 def wait() -> Optional[waits.Wait]:
-    """That for the running job of an executor, if its calls may be collected."""
+    """The Wait for the running job of an executor, if its calls may be collected."""
     return getattr(_local, "wait", None)
 
 

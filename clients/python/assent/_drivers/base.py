@@ -1,4 +1,4 @@
-"""What a branch needs from a connection, whatever its driver."""
+"""The driver interface of a branch."""
 import enum
 from abc import ABC, abstractmethod
 from contextlib import closing
@@ -15,7 +15,7 @@ IN_TRANSACTION = "the connection is already in a transaction: commit it or roll 
 
 
 class Status(enum.Enum):
-    """Of a connection's transaction."""
+    """The transaction status of a connection."""
 
     UNKNOWN = enum.auto()
     IDLE = enum.auto()
@@ -28,7 +28,7 @@ class Prepared(NamedTuple):
 
     told: str  # Of its first statement.
     position: str
-    warned: bool  # The server has sent a notice, or the driver can't tell.
+    warned: bool  # The server sent a notice, or the driver can't detect notices.
 
 
 def begin_modes(isolation: Optional[str], read_only: Optional[bool],

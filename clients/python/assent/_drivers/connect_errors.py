@@ -8,7 +8,7 @@ from .database_errors import LIBRARIES, Diagnosis, is_database_error, unwrapped
 
 def is_connect_failure(error: BaseException) -> bool:
     """A rejected login does not count."""
-    # The error itself may not tell: asyncpg raises OSError, and PyMySQL "lost during query".
+    # The error alone is ambiguous: asyncpg raises OSError, and PyMySQL "lost during query".
     if not any(private.raised_in_connect(one, (*LIBRARIES, "aiomysql"))
                for one in unwrapped(error)):
         return False

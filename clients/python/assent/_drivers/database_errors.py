@@ -26,7 +26,7 @@ def unwrapped(error: BaseException) -> Iterator[BaseException]:
 
 
 class Diagnosis:
-    """What the error table says of an exception."""
+    """The classification of an exception by the error table."""
 
     def __init__(self, error: BaseException, phase: Phase = Phase.STATEMENT,
                  own_statement: bool = False) -> None:

@@ -27,7 +27,7 @@ async def exchange(connection: Any, sql: str) -> List[Any]:
             if not is_database_error(error):
                 pgconn.finish()  # The next statement would read this one's reply.
                 raise
-            _raise_failure(connection, results)  # The server may have said why it has closed.
+            _raise_failure(connection, results)  # The server may have sent an error first.
             raise
     _raise_failure(connection, results)
     return results

@@ -24,8 +24,8 @@ class Loan(ABC):
 
 
 class Lease(Loan):
-    """A parking keeps the session from its first statement, unprepared, and lends it to each call.
-    It calls hold() at once (docs/internals/resumed-joins.md)."""
+    """A parking keeps the session from its first statement, unprepared, and provides it to each
+    call. It calls hold() at once (docs/internals/resumed-joins.md)."""
 
     owner: Hashable  # Only an equal one can resume the session.
     # The SAVEPOINT statements with which the first call begins. The parking sends them.

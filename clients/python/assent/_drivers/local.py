@@ -127,7 +127,7 @@ class LocalTransaction(ABC):
     async def rollback(self) -> None: ...
 
     async def settle(self) -> None:
-        """Tells the driver that SQL text has ended its transaction."""
+        """Notifies the driver that SQL text has ended its transaction."""
 
     def outside(self, step: Coroutine[Any, Any, T]) -> Awaitable[T]:
         """The statements of the step do not begin a transaction."""

@@ -34,7 +34,7 @@ def _dialect(standard_conforming_strings: str) -> screening.Dialect:
 
 def _storing_first_field(statements: Sequence[str], before: Sequence[str]) -> Tuple[str, str]:
     """For drivers that drop the first result of a text: stores it in a setting, which outlasts
-    PREPARE. Returns the text, and a prefix that tells this value from earlier ones."""
+    PREPARE. Returns the text, and a prefix that distinguishes this value from earlier ones."""
     prefix = f"{next(_serials)}:"
     storing = (f"SELECT set_config('assent.told', concat('{prefix}', told), false), t.* "
                f"FROM ({statements[0]}) t(told)")
@@ -118,7 +118,7 @@ class Postgresql(Driver):
 
     @abstractmethod
     async def end(self, io: Io, commit: bool) -> bool:
-        """Ends the transaction. False: the server has answered with a rollback, if that shows."""
+        """Ends the transaction. False: the driver reports that the server rolled back."""
 
 
 class _Libpq(Postgresql):
@@ -368,7 +368,7 @@ class Asyncpg(Postgresql):
 
     async def hold(self, io: Io) -> None:
         self.require_idle(not self.closed() and not self.connection.is_in_transaction())
-        # With an outer transaction on record, transaction() uses savepoints and cursors work.
+        # With an outer transaction registered, transaction() uses savepoints and cursors work.
         private.ASYNCPG_TRANSACTION.set(self.connection, self.connection.transaction())
 
     def _announced_id(self) -> int:
@@ -396,7 +396,7 @@ class Asyncpg(Postgresql):
         try:
             await self._call(io, copy)
         except Exception as error:
-            # After the server's final error, COPY leaves the connection open, but busy for good.
+            # After the server's final error, COPY leaves the connection open, but permanently busy.
             if Diagnosis(error).cause is BranchCause.CONNECTION_LOST:
                 self.terminate()
             raise

@@ -1,4 +1,4 @@
-"""What is remembered about a connection's database session from one transaction to the next."""
+"""The state of a connection's database session that is cached between transactions."""
 import time
 import uuid
 from typing import Any, Dict, Hashable, Optional

@@ -29,8 +29,8 @@ def _also_operational(error: Aborted) -> Any:
 
 
 def as_sqlalchemy_error(error: Aborted, dialects: Sequence[Any]) -> Any:
-    """What SQLAlchemy would raise for the database error that caused this one. Without one, the
-    same error as an OperationalError."""
+    """The SQLAlchemy exception for the database error that caused this one. Without such a cause,
+    the same error as an OperationalError."""
     if isinstance(error, exc.DBAPIError):
         return error
     cause = database_cause(error)

@@ -1,5 +1,4 @@
-"""What the client reads from Flask's contexts. It uses Flask only if the application has imported
-it."""
+"""Reads Flask's contexts. Flask is used only if the application has imported it."""
 import sys
 from contextlib import contextmanager, nullcontext
 from typing import Any, Iterator, Optional

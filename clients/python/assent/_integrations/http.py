@@ -1,4 +1,4 @@
-"""What the WSGI, ASGI and Django middleware share: one request as one join."""
+"""Runs one request as one join, for the WSGI, ASGI and Django middleware."""
 import base64
 import hashlib
 import json

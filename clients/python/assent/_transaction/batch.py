@@ -167,7 +167,7 @@ class BatchCall:
             status = await self._call("GetStatus", admin_service_pb2.GetStatusRequest())
             for resource in status.resources:
                 self._shared.kinds.note(resource.name, resource.kind)
-        if self._unknown_kinds():  # Only a leader can tell that a resource does not exist.
+        if self._unknown_kinds():  # Only a leader can confirm that a resource does not exist.
             begun = await self._call("Begin", api.BeginRequest(
                 branches=[api.BranchRequest(resource=name) for name in self._unknown_kinds()]))
             for branch in begun.branches:

@@ -30,8 +30,8 @@ class Target(NamedTuple):
         return self.method.upper() not in ("GET", "HEAD", "OPTIONS")
 
     def identify(self, key: object, body: object) -> Optional[Hashable]:
-        """What the retries of a request have in common. None without a key, and for a body that
-        can't be compared, such as a file."""
+        """The key that identifies the retries of a request. None without an idempotency key, and
+        for a body that can't be compared, such as a file."""
         if isinstance(body, str):
             body = body.encode(errors="backslashreplace")
         if not key or not isinstance(body, bytes):

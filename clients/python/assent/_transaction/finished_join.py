@@ -1,5 +1,5 @@
-"""What a called service does after its reply: it waits for the outcome, finishes the branches that
-it holds, and runs its callbacks (docs/internals/held-joins.md)."""
+"""The work of a called service after its reply: it waits for the outcome, finishes the branches
+that it holds, and runs its callbacks (docs/internals/held-joins.md)."""
 import asyncio
 import time
 from typing import Dict, List, Optional
@@ -26,7 +26,7 @@ class FinishedJoin:
     def __init__(self, shared: Shared, gtrid: str, token: str, tracked: bool,
                  join_id: str = "") -> None:
         self.held: Dict[HeldBranch, Slot] = {}
-        self.released: List[str] = []  # Gids that the leader still takes for this service's.
+        self.released: List[str] = []  # Gids that the leader still assigns to this service.
         self._shared = shared
         self._gtrid = gtrid
         self._token = token

@@ -1,5 +1,5 @@
-"""Work in a transaction that another process began. The coordinator is told when the work starts
-and when it has finished, so that it counts whole or not at all."""
+"""Work in a transaction that another process began. The join reports its start and its end to the
+coordinator, so that its work commits completely or not at all."""
 import contextlib
 import json
 import os
@@ -67,7 +67,7 @@ class JoinCore(Unit):
             label=label or truncated(os.path.basename("".join(sys.argv[:1])), 128),
             token=self.token, service=shared.service.name, call_id=received.call_id,
             resources=self._resources())
-        self.receipt: Optional[Receipt] = None  # Set at its end, if the caller is due one.
+        self.receipt: Optional[Receipt] = None  # Set at its end, if the caller gets one.
         self._started = False
         self._tracked = True  # False if the coordinator is too old for joins.
         self._needs_serializable = False
@@ -75,7 +75,7 @@ class JoinCore(Unit):
         self._rollback_failure = ""
         self.holds_sessions = shared.holding.maximum > 0
         self._held: Dict[HeldBranch, Slot] = {}  # From FinishJoin until the frameworks are done.
-        self._released: List[str] = []  # Gids that the leader still takes for this service's.
+        self._released: List[str] = []  # Gids that the leader still assigns to this service.
 
     def _resources(self) -> List[str]:
         """An incomplete list could make a retry look like the request of another service."""
@@ -313,7 +313,7 @@ class JoinCore(Unit):
         return self.headers_read or self.calls.any_uncollected or self.account.has_effects
 
     async def _hold_or_leave(self) -> None:
-        """Whatever becomes of FinishJoin, only FinishedJoin ends a branch that is held here."""
+        """Only FinishedJoin ends a branch that is held here, even if FinishJoin fails."""
         until = time.monotonic() + self.shared.patience.hold
         for own in list(self.own):
             loan, slot = own.driver.loan, Slot(until)

@@ -1,4 +1,4 @@
-"""Reports what goes wrong if a join prepares its sessions at its own end."""
+"""Reports the hazards of a join that prepares its sessions at its own end."""
 import re
 from collections import deque
 from typing import Deque, Tuple
@@ -18,7 +18,7 @@ _LOST_LOCKS = ("a called service locks rows for reading on MariaDB or MySQL, whi
 
 
 class JoinHazards:
-    """Those of one client."""
+    """The join hazards of one client."""
 
     def __init__(self, safeguards: Safeguards) -> None:
         self._safeguards = safeguards

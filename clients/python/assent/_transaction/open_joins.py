@@ -36,7 +36,7 @@ def _is_failure(error: Optional[BaseException]) -> bool:
 
 @functools.cache
 def _watch_failures() -> None:
-    """Python tells exit handlers neither the exit status nor how a thread ended."""
+    """Python passes exit handlers neither the exit status nor how a thread ended."""
     excepthook, exit_ = threading.excepthook, sys.exit
 
     def thread_failed(failure: Any) -> None:

@@ -52,7 +52,7 @@ class Parkings:
 
     @property
     def seat(self) -> Seat:
-        """That of a join which no other process can pass on to this one."""
+        """The seat of a join that no other process can forward to this one."""
         return self._own.seat
 
     def enter(self, gtrid: str, call: object, create: Callable[[], P]) -> P:

@@ -42,7 +42,7 @@ class Registration:
             reply = await shared.coordinators.call_newer("AddBranch", request, give_up_at,
                                                          is_transient)
         except CallFailed as failed:
-            # The agents tell an unknown resource from one whose agent is still starting.
+            # The agents distinguish an unknown resource from one whose agent is still starting.
             if (failed.failure.code is StatusCode.UNIMPLEMENTED or
                     failed.failure.reason == common_pb2.REASON_UNKNOWN_RESOURCE):
                 return None

@@ -17,7 +17,7 @@ from ..v1.transaction_service_pb2 import ReportFinishedRequest
 # A report waits for one to two intervals, well within finish_grace (2 s).
 _INTERVAL = 0.125
 _TIMEOUT = 1.0
-# Outlasts an election: only the report tells the next leader the outcome of a one-phase commit.
+# Outlasts an election: the next leader learns a one-phase commit's outcome only from the report.
 _RETRIED_FOR = 30.0
 _PER_CALL_MAX = 256
 

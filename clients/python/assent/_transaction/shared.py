@@ -1,4 +1,4 @@
-"""What all transactions of a client share."""
+"""The state that all transactions of a client share."""
 import functools
 import time
 import weakref
@@ -142,12 +142,13 @@ class Shared:
 
     @staticmethod
     def listing(url: str) -> Optional["Shared"]:
-        """That of a client whose list has the host."""
+        """The shared state of a client whose host list includes the URL's host."""
         return next((one for reference in _with_list.copy()
                      if (one := reference()) is not None and one.hosts.lists(url)), None)
 
     async def outcome(self, gtrid: str) -> Result:
-        """Of this moment; but somebody must answer, and a group may just be choosing its leader."""
+        """The current outcome. The call is retried, because a leader election may be in
+        progress."""
         patience = max(self.patience.one_try, self.patience.begin)
         return await self.watch(gtrid, patience, lambda _: True)
 
@@ -173,8 +174,8 @@ class Shared:
         return replies.from_get(reply)
 
     async def verdict(self, gtrid: str, missing: Set[str]) -> Result:
-        """Only its agent can tell whether a missing branch was committed or rolled back. UNKNOWN
-        if it has not done so in time."""
+        """Only its agent can determine whether a missing branch was committed or rolled back.
+        UNKNOWN if it has not done so in time."""
         def judged(status: Result) -> bool:
             return status.heuristic or status.committed and not any(
                 one.gid in missing for one in status.pending)
@@ -198,7 +199,7 @@ class Shared:
         await self.holding.drain()
 
     async def flush(self) -> None:
-        """Completes what the death of the process would lose, and leaves the client usable."""
+        """Completes the work that a process exit would lose, and leaves the client usable."""
         await self.drain_joins()
         await self.io.outside(self.reports.flush)
 

@@ -1,5 +1,5 @@
-"""One transaction, from Begin to its outcome. The rules of safety live here: when Commit may be
-sent at all, and what may be said of its end."""
+"""One transaction, from Begin to its outcome. Implements the safety rules: when Commit may be sent,
+and which outcome may be reported."""
 import threading
 import time
 from contextlib import suppress
@@ -23,7 +23,7 @@ from .one_phase import OnePhaseCommit
 from .shared import Shared
 from .unit import Unit
 
-# How long leaving a failed transaction tries to say so; its deadline does it otherwise.
+# Seconds for which a failed transaction retries Rollback. Otherwise it aborts at its deadline.
 _LEAVING = 1.0
 _UNDEFERRED_LABELS_MAX = 64
 
@@ -123,7 +123,7 @@ class TransactionCore(Unit):
         self.deadline = time.monotonic() + reply.remaining_ms / 1000
         self._work.until = max(self._work.until, self.deadline)
         planned = len(self._options.resources)
-        # Without a gid it was not registered, since several agents serve it: opening it does that.
+        # Without a gid it was not registered, because several agents serve it. Open registers it.
         self.agent_work.registered = {one.resource: one for one in reply.branches[:planned]
                                       if one.gid}
         self._begun_with = beginning.own
@@ -189,7 +189,7 @@ class TransactionCore(Unit):
                     await self._apply(await self._send_commit(self.shared.patience.rollback))
             raise
         finally:
-            # Where the outcome is not known, no connection may be used that it would still need.
+            # If the outcome is unknown, a connection that is tied to a branch must not be reused.
             await self._leave_to_agents()
 
     async def _apply(self, result: Result) -> None:
@@ -227,7 +227,7 @@ class TransactionCore(Unit):
                                    "committed", gtrid=self.gtrid)
 
     async def _abort(self) -> None:
-        # After an unclear Commit the outcome is the caller's to learn, not ours to change.
+        # After an unclear Commit the caller resolves the outcome, so Rollback is not sent.
         if not self._commit_sent:
             prepared = any(own.state is State.PREPARED for own in self.own)
             await self._roll_back(self.shared.patience.commit if prepared else _LEAVING)
@@ -247,7 +247,7 @@ class TransactionCore(Unit):
         return replies.from_commit(self.gtrid, reply)
 
     async def _end_own(self, result: Result) -> Result:
-        """Ends the branches on connections of the user's as the outcome says."""
+        """Ends the app-held branches according to the outcome."""
         used = [own for own in self.own if own.used]
         if result.aborted:
             await each(self.shared.io, OwnBranch.roll_back, used)
@@ -264,7 +264,7 @@ class TransactionCore(Unit):
         known = _without(result, gids)
         if known.heuristic or not (known.pending and all(done) and self._options.wait_applied):
             return known
-        # The coordinator did not wait for the others while it waited for ours.
+        # The coordinator did not wait for the other branches while these were pending.
         try:
             return _without(await self._send_commit(self.shared.patience.commit, gids), gids)
         except OutcomeUnknown:
@@ -272,7 +272,8 @@ class TransactionCore(Unit):
 
     async def _roll_back(self, retry_for: float) -> None:
         if self._one_phase is not None and self._one_phase.sent:
-            await self._apply(await self._send_commit(retry_for))  # Only the database can tell.
+            # Only the database knows the outcome.
+            await self._apply(await self._send_commit(retry_for))
             return
         if self._one_phase is not None:  # Gives up the permission for a local COMMIT.
             self._one_phase, self._commit_sent = None, False
@@ -298,7 +299,7 @@ class TransactionCore(Unit):
                 raise OutcomeUnknown(f"transaction {self.gtrid}: whether it was rolled back is not "
                                      f"known ({why}); call Client.resolve('{self.gtrid}')",
                                      gtrid=self.gtrid) from failed
-            # Nobody has sent Commit, and nobody will: it ends at its deadline.
+            # Commit was not sent and never will be, so the transaction aborts at its deadline.
             return Result(self.gtrid, Outcome.ABORTED,
                           abort=Abort(AbortCause.CLIENT_ROLLBACK, message=why))
 
@@ -317,7 +318,7 @@ class TransactionCore(Unit):
 
 
 def _without(result: Result, gids: Set[str]) -> Result:
-    """As it is once these branches have committed."""
+    """The result after these branches have committed."""
     pending = tuple(one for one in result.pending if one.gid not in gids)
     done = len(pending) < len(result.pending) and not pending
     applied = result.applied or done and not result.heuristic

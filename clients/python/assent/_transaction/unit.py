@@ -96,7 +96,7 @@ class Unit(scope.Scope):
     frameworks: ClassVar[Frameworks]  # Set when the package is imported.
     # Integrations that are notified of each unit as it begins.
     observers: ClassVar[List[Callable[["Unit"], object]]] = []
-    # Each tells whether its integration may enlist connections that no unit was given.
+    # Each returns whether its integration may enlist connections that no unit was given.
     enlisters: ClassVar[List[Callable[[], bool]]] = []
 
     def __init__(self, shared: Shared, options: BeginOptions) -> None:
@@ -120,7 +120,7 @@ class Unit(scope.Scope):
         self.exported = False  # Its context may have reached another service.
         self.headers_read = False  # The application has its context, and may send it at any time.
         self.account = Account()  # Of its collected calls.
-        self.checks_accounts = False  # The leader does, so it may make collected calls.
+        self.checks_accounts = False  # The leader checks accounts, so calls may be collected.
         # Relates its calls to its savepoints.
         self.calls = Calls(self, self.account)
         self.unpromotable = ""  # If set, why a promotion fails.
@@ -147,7 +147,7 @@ class Unit(scope.Scope):
 
     @property
     def isolation(self) -> Optional[str]:
-        """None in a join, which is not told the level."""
+        """None in a join, which does not receive the level."""
         return self._options.isolation
 
     @property

@@ -21,9 +21,9 @@ from .tls_files import Security
 
 Addresses = Union[str, Sequence[str], Mapping[str, Union[str, Sequence[str]]]]
 
-# The agent ends a branch at the deadline and says so: calls give it time to.
+# The agent ends a branch at the deadline and reports that. Calls wait this much longer for it.
 _DEADLINE_SLACK = 2.0
-# What an agent takes in one message is 16 MiB, wrapping included.
+# The agent's message size limit is 16 MiB, including the envelope.
 _REQUEST_BYTES_MAX = (16 << 20) - (64 << 10)
 
 _PASSING = frozenset({StatusCode.CANCELLED, StatusCode.UNKNOWN, StatusCode.INTERNAL,
@@ -31,7 +31,7 @@ _PASSING = frozenset({StatusCode.CANCELLED, StatusCode.UNKNOWN, StatusCode.INTER
 
 
 def _may_pass(failure: Failure) -> bool:
-    """Worth another try: the answer was lost on the way, or says to come back."""
+    """Whether to retry: the reply was lost, or reports a transient error."""
     if failure.code is StatusCode.UNAVAILABLE:
         return True
     if failure.code is StatusCode.RESOURCE_EXHAUSTED:
@@ -44,7 +44,7 @@ def _serves_not(failure: Failure) -> bool:
 
 
 class AgentFailed(CallFailed):
-    """`unclear`: some try may have had its effect."""
+    """`unclear`: an attempt may have taken effect."""
 
     def __init__(self, failure: Failure, unclear: bool) -> None:
         super().__init__(failure)
@@ -191,7 +191,7 @@ class Agents:
 
 
 def explain(failed: AgentFailed, gtrid: str, resource: str) -> Error:
-    """What a failed piece of work means for its transaction, which will not be committed."""
+    """The error for failed work, whose transaction will not commit."""
     failure = failed.failure
     if failure.denied:
         return denied_work(failure, gtrid, resource)

@@ -1,5 +1,5 @@
-"""Lets the coordinator notice when this process dies, so that what it has not committed is rolled
-back after seconds. One thread holds a call open there, over a connection of its own."""
+"""The liveness stream, by which a coordinator detects the death of this process and rolls back its
+uncommitted transactions within seconds. One thread keeps the stream open, on its own connection."""
 import math
 import os
 import secrets
@@ -18,21 +18,21 @@ from .channels import Server
 from .failure import read
 from .io import finish
 
-# Nobody waits for the end of the call: a thread that did would take part in each answer that others
-# wait for, which makes a transaction a fifth slower. So the call is made anew, in case it broke.
+# No thread waits for the end of the stream: it would take part in every reply that other threads
+# wait for, which slows a transaction by a fifth. The stream is reopened instead, in case it broke.
 _RENEWED_EVERY = 1.0
-# How long a fork waits for a call to be answered; then it is given up.
+# How long a fork waits for the reply to a call before it cancels the call.
 _FORK_PATIENCE = 0.05
-# Of the last word, which is lost where nobody hears it in time.
+# The timeout of the final report, which is not retried.
 _GOODBYE_TIMEOUT = 1.0
 
 
-# Nodes that may lead; a dead one is asked until others have taken its place here.
+# The limit on streams. A dead node is retried until more recently used nodes evict it.
 _PLACES_MAX = 8
 
 
 class Attendance:
-    """Several coordinators lead where there are several groups of them."""
+    """One stream for each leader. A cluster with several groups has several leaders."""
 
     def __init__(self, dial: Callable[[str], Server]) -> None:
         """`dial` is called with an address, and its server is used by one thread."""
@@ -41,13 +41,13 @@ class Attendance:
         _attendances.add(self)
 
     def reset(self) -> None:
-        """Another process begins transactions of its own."""
-        self.client = secrets.randbits(63) + 1  # Goes with each Begin.
+        """A forked child is a new client, with its own transactions."""
+        self.client = secrets.randbits(63) + 1  # Sent with each Begin.
         self._lock = threading.Lock()
-        self._places: Dict[str, _Place] = {}  # The one that was used last at the end.
+        self._places: Dict[str, _Place] = {}  # Least recently used first.
 
     def attend(self, address: str) -> None:
-        """A transaction was begun there."""
+        """Opens a stream to the node that has begun a transaction, unless one is open."""
         place = self._places.get(address)
         if place is None or len(self._places) > 1:
             place = self._find(address)
@@ -71,7 +71,8 @@ class Attendance:
         return place
 
     def leave(self) -> None:
-        """Transactions that are open now are left to whoever goes on with them."""
+        """Closes the streams without aborting open transactions, which another process may
+        continue."""
         with self._lock:
             places = list(self._places.values())
         for place in places:
@@ -87,18 +88,18 @@ class _Place:
         _all.add(self)
 
     def _reset(self) -> None:
-        self.address = ""  # Where we attend, or have tried to.
+        self.address = ""  # The node of the current or last attempted stream.
         self._lock = threading.Lock()
-        self._calling = threading.Lock()  # Held by our thread while it is inside of gRPC.
+        self._calling = threading.Lock()  # Held by the stream's thread while it is in gRPC.
         self._thread: Optional[threading.Thread] = None
         self._call: Any = None
         self._server: Optional[Server] = None
-        self._stuck_at = math.inf  # If the call is still unanswered then.
+        self._stuck_at = math.inf  # The call counts as stuck if it has no reply by then.
         self.answered = threading.Event()
         self._ending = threading.Event()
 
     def attend(self, address: str) -> None:
-        """A transaction was begun there."""
+        """Opens the stream, unless it is already open to this address."""
         if self._attends(address):
             return
         with self._lock:
@@ -132,7 +133,7 @@ class _Place:
         call = self._call
         if call is not None:
             call.cancel()
-        if self._thread is not threading.current_thread():  # Which may collect garbage.
+        if self._thread is not threading.current_thread():  # Garbage collection may run there.
             self._thread.join()
         self._thread = None
 
@@ -145,7 +146,7 @@ class _Place:
                 self._stuck_at = time.monotonic() + _RENEWED_EVERY
                 call = self._call = server.stub.Attend(api.AttendRequest(client=self.client),
                                                        wait_for_ready=True)
-                if ending.is_set():  # Whoever set it may have seen the call before.
+                if ending.is_set():  # _stop() may have cancelled only the previous call.
                     call.cancel()
                 try:
                     next(call)
@@ -153,7 +154,7 @@ class _Place:
                     pass
                 except grpc.RpcError as error:
                     if error.code() is StatusCode.UNIMPLEMENTED:
-                        break  # The coordinator is older than this call: never again there.
+                        break  # The coordinator is too old for Attend. Do not retry.
                     failure = read(error, f"Attend at coordinator {address}")
                     if failure.denied and not self._warned:
                         self._warned = True
@@ -181,12 +182,12 @@ class _Place:
                                    api.ReportFinishedRequest(leaving=self.client),
                                    timeout=_GOODBYE_TIMEOUT)
             except grpc.RpcError:
-                pass  # Nobody is there who could miss us.
+                pass  # The coordinator is unreachable, so the report is dropped.
             finish(server.close())
             self._stop()
             self.address = ""
 
-    # ---- Forks: who is inside of gRPC then leaves it so that the child can't use it --------------
+    # A thread that is in gRPC during a fork leaves gRPC unusable in the child.
 
     def before_fork(self) -> None:
         self._lock.acquire()

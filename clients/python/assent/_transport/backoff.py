@@ -1,11 +1,11 @@
-"""Pauses between tries."""
+"""Backoff between retries."""
 import random
 import time
 
 
 class Backoff:
-    """Doubles from 10 ms to `most` seconds, with jitter, so that many clients do not come back in
-    one wave."""
+    """Doubles from 10 ms to `most` seconds, with jitter, so that clients do not all retry at
+    once."""
 
     def __init__(self, most: float = 0.5) -> None:
         self._most = most

@@ -1,4 +1,4 @@
-"""Where servers are, and how they are dialled."""
+"""Server addresses and gRPC channels."""
 import ipaddress
 import os
 import threading
@@ -13,7 +13,7 @@ from . import forks, tls_files
 from .io import AsyncIo, BlockingIo, ChannelOptions, Io
 from .tls_files import Credentials, Security
 
-_REPLY_BYTES_MAX = 16 << 20  # Results have at most 12 MiB, plus their wrapping.
+_REPLY_BYTES_MAX = 16 << 20  # Results have at most 12 MiB, plus their envelope.
 _NO_METHOD = "/assent.v1.Handshake/None"  # Its refusal shows that the handshake has succeeded.
 _NOT_CONNECTED = (grpc.StatusCode.UNAVAILABLE, grpc.StatusCode.DEADLINE_EXCEEDED)
 
@@ -65,16 +65,16 @@ def is_unproxied_tcp(target: str) -> bool:
 def _options(target: str, server_name: str, connect_max: float) -> ChannelOptions:
     options: List[Tuple[str, Any]] = [
         ("grpc.max_receive_message_length", _REPLY_BYTES_MAX),
-        # Repeating is our business: we know which repeats are safe.
+        # The client retries calls itself, because only it knows which retries are safe.
         ("grpc.enable_retries", 0),
-        # The pause before the next try to connect, which grows; and, despite its name, how long one
-        # try may take.
+        # The reconnect backoff. Despite its name, min_reconnect_backoff_ms is the timeout of one
+        # connection attempt.
         ("grpc.initial_reconnect_backoff_ms", 100),
         ("grpc.max_reconnect_backoff_ms", 500),
         ("grpc.min_reconnect_backoff_ms", round(1000 * connect_max)),
-        # By default gRPC looks a name up every 30 s, and dials a server that is back no sooner.
+        # By default gRPC resolves a name at most every 30 s, which delays reconnection.
         ("grpc.dns_min_time_between_resolutions_ms", 100),
-        # A host that was cut off says nothing: while a call waits, ask whether anybody is there.
+        # Keepalive pings detect an unreachable host while a call waits.
         ("grpc.keepalive_time_ms", 1_000),
         ("grpc.keepalive_timeout_ms", 1_500),
         # Newer versions of gRPC apply this timeout to keepalive pings.
@@ -96,11 +96,11 @@ class _Link(NamedTuple):
 
 
 class Server:
-    """A server that is dialled at the first call, and anew in another process or event loop."""
+    """Connects at the first call, and again in another process or event loop."""
 
     def __init__(self, io: Io, address: str, security: Optional[Security],
                  make_stub: Callable[[Any], Any], connect_max: float = 5) -> None:
-        """`connect_max`: how many seconds TCP, TLS and the first words of HTTP/2 may take."""
+        """`connect_max`: the timeout in seconds for the TCP, TLS and HTTP/2 handshakes."""
         self.address = address
         self._io = io
         self._security = None if address.startswith("unix:") else security

@@ -1,4 +1,4 @@
-"""Calls the coordinators: finds the leader, and retries what may be retried."""
+"""Calls to coordinators, with leader discovery and retries."""
 import copy
 from contextlib import suppress
 from typing import Any, Callable, Dict, List, NamedTuple, Optional, Sequence, Set, Tuple
@@ -20,12 +20,12 @@ from .io import BlockingIo, Io, OneThreadIo, finish
 from .routes import NODES_MAX, Routes, group_of, term_of
 from .tls_files import Security
 
-# Seconds that dialling a node may take: its host may be down, and there are others to ask.
+# The connect timeout in seconds. It is shorter if there are other nodes to try.
 _CONNECT_MAX_OF_SEVERAL = 2.0
 _CONNECT_MAX = 5.0
-# A try that begins at the very end still gets a chance to be answered.
+# The minimum timeout of an attempt, even just before the deadline.
 _TRY_MIN = 0.1
-# A group without a leader has one within a second, and many wait for it.
+# The maximum backoff is short: an election takes under a second, and many calls wait for it.
 _PAUSE_MAX = 0.1
 
 _REQUEST_IS_WRONG = frozenset({StatusCode.INVALID_ARGUMENT, StatusCode.FAILED_PRECONDITION,
@@ -34,7 +34,7 @@ _REQUEST_IS_WRONG = frozenset({StatusCode.INVALID_ARGUMENT, StatusCode.FAILED_PR
 
 
 def may_ask_again(failure: Failure) -> bool:
-    """Of questions for an outcome: anything unforeseen leaves it in doubt."""
+    """For outcome queries: any unexpected error leaves the outcome unknown, and is retried."""
     return failure.code not in _REQUEST_IS_WRONG
 
 
@@ -100,10 +100,10 @@ class Coordinators:
                    settled: Callable[[Any], bool] = lambda reply: True,
                    headers: Optional[Dict[str, str]] = None, server_wait: float = 0,
                    group: Optional[str] = None, parked: bool = False) -> Any:
-        """Calls until the answer is settled; raises the last failure as CallFailed when it may not
-        be repeated, or time is up. At least one try is made.
+        """Retries until the reply is settled. Raises the last failure as CallFailed if it is not
+        retryable or the time has expired. At least one attempt is made.
 
-        headers: go with the call, and are replaced by those of the answer.
+        headers: sent with the call, and replaced by those of the reply.
         server_wait: seconds for which the request lets the server wait.
         group: by default that of the request's gtrid.
         parked: the caller is a step of Io.spawn_parking, and needs no thread while it waits."""
@@ -139,7 +139,7 @@ class Coordinators:
             remaining = left(give_up_at)
             if remaining == 0 or failure.retry_delay > remaining:
                 raise CallFailed(failure)
-            # Another node is asked at once; when all have been asked, time must pass.
+            # Tries the next node at once, and backs off after all have been tried.
             if address in tried:
                 tried.clear()
                 await self._io.sleep(min(backoff.next(failure.retry_delay), remaining))
@@ -202,7 +202,7 @@ class Coordinators:
         return self._routes.first(None) == self.leader_of(gtrid)
 
     def dial(self, address: str) -> Server:
-        """For the calls of one thread alone."""
+        """A connection for the exclusive use of one thread."""
         return Server(OneThreadIo(), address, self._security,
                       transaction_service_pb2_grpc.TransactionServiceStub, self._connect_max)
 

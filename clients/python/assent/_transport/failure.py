@@ -1,4 +1,4 @@
-"""Why a call failed, as far as its error tells."""
+"""Classifies the errors of gRPC calls."""
 from dataclasses import dataclass
 from typing import Any, TypeVar
 
@@ -12,18 +12,18 @@ from ..v1 import common_pb2, status_details_pb2
 
 _Parsed = TypeVar("_Parsed", bound=Message)
 
-# Codes that gRPC's own library never makes up.
+# Codes that the gRPC library never generates itself.
 _ONLY_SERVERS_SAY = frozenset({
     StatusCode.INVALID_ARGUMENT, StatusCode.NOT_FOUND, StatusCode.ALREADY_EXISTS,
     StatusCode.FAILED_PRECONDITION, StatusCode.ABORTED, StatusCode.OUT_OF_RANGE,
     StatusCode.DATA_LOSS, StatusCode.PERMISSION_DENIED})
 
-# How gRPC begins its message when it had no connection to choose: nothing was sent.
+# Prefixes of gRPC's message when it had no connection, and so sent nothing.
 _NEVER_SENT = ("failed to connect to all addresses", "DNS resolution failed", "empty address list")
 
 _NOT_TLS = ("wrong version number", "WRONG_VERSION_NUMBER")
 
-# What gRPC says when it can't connect, and what that means: the first that fits.
+# gRPC's connection errors and their explanations. The first match applies.
 _HINTS = (
     (("DNS resolution failed",), "the host name is unknown, or the DNS server is unreachable"),
     (_NOT_TLS,
@@ -45,9 +45,9 @@ _HINTS = (
 class Failure:
     code: StatusCode
     message: str
-    # The server itself said so. Otherwise the request may or may not have had its effect, unless
-    # it was never sent: gRPC answers UNAVAILABLE for a refused connection, and for one that broke
-    # while the server was at work.
+    # The error came from the server. Otherwise the request may have taken effect, unless it was
+    # never sent: gRPC returns UNAVAILABLE both for a refused connection and for one that broke
+    # during the call.
     answered: bool = False
     never_sent: bool = False
     reason: int = common_pb2.REASON_UNSPECIFIED
@@ -73,7 +73,7 @@ def denied_work(failure: Failure, gtrid: str, resource: str = "") -> Aborted:
 
 
 class CallFailed(Exception):
-    """Inside the package alone."""
+    """Internal to this package."""
 
     def __init__(self, failure: Failure, address: str = "") -> None:
         super().__init__(failure.message)
@@ -99,7 +99,7 @@ class RpcFailed(grpc.RpcError):  # type: ignore[misc]
 
 
 def _parsed(message: _Parsed, data: bytes) -> _Parsed:
-    """Empty if it is none: what others put there need not parse."""
+    """Empty if the data does not parse, as may happen with details from other software."""
     try:
         message.ParseFromString(data)
     except (DecodeError, UnicodeDecodeError):
@@ -133,7 +133,7 @@ def _hint(code: StatusCode, message: str) -> str:
 
 
 def read(error: grpc.RpcError, doing: str) -> Failure:
-    """`doing` says what was tried and where; it begins the message."""
+    """`doing` names the call and the server, and is the prefix of the message."""
     detail = _detail(error)
     said = error.details() or ""
     return Failure(

@@ -1,6 +1,6 @@
-"""All that differs between threads and asyncio. The rest of the package is written once, as
-coroutines that wait through one of these; with BlockingIo every wait blocks the thread, so that a
-coroutine runs to its end without an event loop."""
+"""The I/O operations that differ between threads and asyncio. The rest of the package is written
+once, as coroutines that wait through an Io. With BlockingIo every wait blocks the thread, so a
+coroutine runs to completion without an event loop."""
 import asyncio
 import concurrent.futures
 import contextvars
@@ -34,7 +34,8 @@ class Io(Protocol):
     blocks: bool
 
     def place(self) -> object:
-        """Where a channel that is made now can be used; elsewhere it must be made anew."""
+        """Identifies the context in which a new channel is valid. Any other needs its own
+        channel."""
 
     def channel(self, target: str, credentials: Any, options: ChannelOptions) -> Any:
         """`credentials`: None for a plain connection."""
@@ -46,10 +47,10 @@ class Io(Protocol):
 
     async def call_with(self, method: Any, request: Any, timeout: float,
                         metadata: Metadata) -> Tuple[Any, Metadata]:
-        """The same with metadata both ways."""
+        """Like call(), with request and reply metadata."""
 
     def stream(self, method: Any, request: Any, timeout: float) -> "Parts":
-        """Of a call whose reply comes in parts."""
+        """Starts a server-streaming call."""
 
     async def connect(self, host: str, port: int, timeout: float) -> socket.socket: ...
 
@@ -262,8 +263,8 @@ class BlockingIo:
 
 
 class OneThreadIo(BlockingIo):
-    """gRPC starts no thread for its streams either: none is left when the caller's has ended. And a
-    stream that nobody reads is not ended for pings that nobody answers."""
+    """gRPC starts no thread for its streams, so none outlives the caller's. Keepalive is off,
+    because unanswered pings would end a stream that is not being read."""
 
     def channel(self, target: str, credentials: Any, options: ChannelOptions) -> Any:
         own = [(name, value) for name, value in options if name != "grpc.keepalive_time_ms"]

@@ -119,7 +119,7 @@ class TlsFiles:
 
 
 class Security(NamedTuple):
-    """How a kind of server is dialled."""
+    """The TLS settings for one kind of server."""
 
     files: TlsFiles
     server_name: str

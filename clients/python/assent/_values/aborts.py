@@ -4,7 +4,7 @@ from ..outcome import Abort, AbortCause, BranchCause
 
 
 class WorkFailed(Aborted):
-    """The application has given up the work of a join. Nothing else is wrong with the join."""
+    """The application has failed the work of a join. The join itself has no error."""
 
 
 def aborted(message: str) -> Aborted:

@@ -17,8 +17,8 @@ def write(items: Sequence[Any], text: Callable[[Any], str]) -> str:
 
 
 def read(text: str, convert: Callable[[str], Any]) -> List[Any]:
-    """ValueError: the text is no such array. `convert` reads one element."""
-    # Bounds that do not begin at 1 stand before it: [0:1]={1,2}.
+    """`convert` parses one element. Raises ValueError if the text is not an array."""
+    # Bounds that do not start at 1 precede the array: [0:1]={1,2}.
     start = text.find("{")
     if start < 0 or (start > 0 and not (text[0] == "[" and text[start - 1] == "=")):
         raise ValueError(f"invalid array: {text[:40]}")
@@ -29,7 +29,7 @@ def read(text: str, convert: Callable[[str], Any]) -> List[Any]:
 
 
 def _read_items(text: str, at: int, convert: Callable[[str], Any]) -> "tuple[List[Any], int]":
-    """From behind a brace to behind the one that closes it."""
+    """Parses from after an opening brace. Returns the items and the index after the closing one."""
     items: List[Any] = []
     while True:
         if text[at:at + 1] == "{":

@@ -1,4 +1,4 @@
-"""What a transaction, and the work in one of its databases, can be told."""
+"""The options of transactions and branches."""
 from dataclasses import dataclass
 from types import MappingProxyType
 from typing import Any, Mapping, NamedTuple, Optional, Sequence
@@ -9,7 +9,7 @@ from ..v1 import transaction_service_pb2 as api
 
 PROTOCOLS = {"2pc": api.PROTOCOL_UNSPECIFIED, "3pc": api.PROTOCOL_THREE_PHASE,
              "parallel": api.PROTOCOL_UNSPECIFIED}  # Deprecated.
-DEFAULT_TIMEOUT = 60.0  # The coordinator's, unless it is configured otherwise.
+DEFAULT_TIMEOUT = 60.0  # The coordinator's default.
 ISOLATIONS = {
     None: wire.ISOLATION_LEVEL_UNSPECIFIED,
     "read committed": wire.ISOLATION_LEVEL_READ_COMMITTED,
@@ -41,7 +41,7 @@ def truncated(text: str, bytes_max: int) -> str:
 
 @dataclass(frozen=True)
 class SessionOptions:
-    """How the database works in a branch."""
+    """The session settings of a branch."""
 
     isolation: Optional[str] = None
     read_only: bool = False

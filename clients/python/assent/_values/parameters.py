@@ -1,4 +1,4 @@
-"""Python's values as parameters of statements. They travel beside the SQL, never in it."""
+"""Encodes Python values as statement parameters. They are sent separately from the SQL text."""
 import datetime
 import ipaddress
 import json
@@ -40,7 +40,7 @@ def _interval(value: datetime.timedelta, postgresql: bool) -> str:
 
 
 def _text(value: Any, postgresql: bool) -> str:
-    """Of all that travels as text. TypeError: `value` has no such form."""
+    """Encodes a value that is sent as text. Raises TypeError if it has no text form."""
     if isinstance(value, str):
         return value
     if isinstance(value, datetime.timedelta):
@@ -84,11 +84,11 @@ def _to_wire(value: Any, postgresql: bool) -> common_pb2.Value:
     if isinstance(value, float):
         return common_pb2.Value(real=value)
     if isinstance(value, Decimal):
-        # What is no number (NaN, Infinity) has a name in PostgreSQL.
+        # PostgreSQL accepts NaN and Infinity as text.
         return common_pb2.Value(text=format(value, "f"), decimal=value.is_finite())
     if isinstance(value, (bytes, bytearray, memoryview)):
         return common_pb2.Value(blob=bytes(value))
-    if hasattr(value, "__index__"):  # int, and what stands for one, as in numpy.
+    if hasattr(value, "__index__"):  # int, and integer types such as numpy's.
         number = operator.index(value)
         if -_INT64_END <= number < _INT64_END:
             return common_pb2.Value(integer=number)
@@ -102,10 +102,10 @@ def _to_wire(value: Any, postgresql: bool) -> common_pb2.Value:
 
 
 def to_wire(value: Any, name: str, postgresql: bool) -> common_pb2.Value:
-    """`name` says in errors which parameter it is."""
+    """`name` identifies the parameter in error messages."""
     try:
         return _to_wire(value, postgresql)
-    except (TypeError, ValueError) as error:  # Text that is no Unicode, JSON that can't be written.
+    except (TypeError, ValueError) as error:  # Invalid Unicode, or a value with no JSON form.
         shown = repr(value)
         shown = shown if len(shown) <= 100 else shown[:100] + "..."
         raise InvalidArgument(f"parameter {name}, {shown}: {error}") from error

@@ -1,12 +1,12 @@
-"""From %s, which Python's drivers have in common, to what each database understands."""
+"""Converts the %s placeholders of Python's drivers to each database's native form."""
 import re
 from typing import Any, List, Mapping, Match, Tuple
 
 from ..errors import InvalidArgument
 
-# A percent sign, and what it belongs to.
+# A percent sign, with the rest of its escape or placeholder.
 _PERCENT = re.compile(r"%(?:(?P<escaped>%)|(?P<plain>s)|\((?P<name>[^()]*)\)s)?")
-# What no placeholder touches, but a pattern such as '%sam%' does.
+# A placeholder is never adjacent to a quote, unlike a pattern such as '%sam%'.
 _QUOTES = "'\"`"
 
 # A parameter's name in errors, and its value.
@@ -14,7 +14,7 @@ Bound = List[Tuple[str, Any]]
 
 
 def collect(parameters: Tuple[Any, ...]) -> Any:
-    """What execute(resource, sql, *parameters) was given: values, or one collection of them."""
+    """The parameters of execute(resource, sql, *parameters): values, or one collection of them."""
     if len(parameters) == 1 and isinstance(parameters[0], (list, tuple, Mapping)):
         return parameters[0]
     return parameters

@@ -1,5 +1,5 @@
-"""What coordinators answer about an outcome. Numbers that this version does not know become UNKNOWN
-and UNSPECIFIED: a newer server must not be misread."""
+"""Converts the outcomes in coordinator replies. Unknown enum values become UNKNOWN and UNSPECIFIED,
+so that a newer server is not misread."""
 import enum
 from typing import Any, Type, TypeVar
 
@@ -47,7 +47,7 @@ def from_commit(gtrid: str, reply: api.CommitReply) -> Result:
 
 
 def from_await_join(gtrid: str, reply: api.AwaitJoinReply) -> Result:
-    """It does not tell whether the other branches are applied."""
+    """The reply does not report whether the other branches are applied."""
     return Result(gtrid, outcome_of(reply), heuristic=reply.heuristic, abort=_abort(reply.abort))
 
 

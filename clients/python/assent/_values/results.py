@@ -16,7 +16,7 @@ _DURATION = re.compile(r"(?:([+-]?\d+) days?)? ?(?:([+-])?(\d+):(\d\d):(\d\d)(?:
 
 
 def _iso(text: str) -> str:
-    """As fromisoformat of every Python reads it: six digits of a second, and +HH:MM."""
+    """Normalizes for fromisoformat of every Python version: six fractional digits, and +HH:MM."""
     match = _DATE_TIME.fullmatch(text)
     if match is None:
         raise ValueError(text)
@@ -45,7 +45,7 @@ def _bytes(text: str) -> bytes:
     return bytes.fromhex(text[2:])
 
 
-# By the database's name of a column's type. What comes as a number, a boolean or bytes needs none.
+# Parsers by column type name. Values that arrive as numbers, booleans or bytes need none.
 _READERS: Dict[str, Callable[[str], Any]] = {
     # PostgreSQL
     "numeric": Decimal,
@@ -61,7 +61,7 @@ _READERS: Dict[str, Callable[[str], Any]] = {
     "oid": int,
     # MariaDB and MySQL
     "DECIMAL": Decimal,
-    "BIGINT": int,  # An unsigned one beyond 64 bits with sign.
+    "BIGINT": int,  # Unsigned values beyond the signed 64-bit range.
     "DATE": datetime.date.fromisoformat,
     "DATETIME": lambda text: datetime.datetime.fromisoformat(_iso(text)),
     "TIMESTAMP": lambda text: datetime.datetime.fromisoformat(_iso(text)),
@@ -69,7 +69,7 @@ _READERS: Dict[str, Callable[[str], Any]] = {
     "JSON": json.loads,
 }
 
-# PostgreSQL's arrays, which the agent names by their number (pg_type.dat), and their elements.
+# Element parsers for PostgreSQL's array types, which the agent names by OID (pg_type.dat).
 _ELEMENTS: Dict[str, Callable[[str], Any]] = {
     "oid 1000": _boolean, "oid 1001": _bytes, "oid 1005": int, "oid 1007": int, "oid 1016": int,
     "oid 1009": str, "oid 1014": str, "oid 1015": str, "oid 1021": float, "oid 1022": float,
@@ -165,7 +165,7 @@ def _field(value: common_pb2.Value, reader: Optional[Callable[[str], Any]]) -> A
     try:
         return reader(field)
     except (ValueError, ArithmeticError):
-        return field  # What Python has no value for, such as 'infinity', stays text.
+        return field  # Values with no Python equivalent, such as 'infinity', stay text.
 
 
 def read_set(result: Union[branch_service_pb2.StatementResult,

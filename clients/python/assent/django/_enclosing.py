@@ -34,7 +34,7 @@ def mark_blocks_of_middleware(stack: ExitStack, wrappers: Iterable[Any]) -> None
 
 
 def blocks_in_test(wrapper: Any) -> int:
-    """The atomic blocks that are not those of a TestCase. Django tells them apart since 4.1."""
+    """The atomic blocks that are not those of a TestCase. Django distinguishes them since 4.1."""
     return sum(not private.DJANGO_FROM_TESTCASE.find(block, True)
                for block in getattr(wrapper, "atomic_blocks", ()))
 

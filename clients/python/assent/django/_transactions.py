@@ -129,7 +129,7 @@ def _abort_if_inexact(unit: Unit) -> None:
 
 
 def _begin_on_backends(using: Aliases, options: Dict[str, Any]) -> Optional[OutermostScope]:
-    """The short way for the most common block. None if it does not apply."""
+    """The fast path for the most common block. None if it does not apply."""
     if options.keys() - {"label"} or context.units() or is_test_mode():
         return None
     found = databases(using)

@@ -1,5 +1,5 @@
-"""What passed connections and registered engines share: the hooks on Connection, and the end of a
-Session."""
+"""Code shared by passed connections and registered engines: the hooks on Connection, and the end of
+a Session."""
 import functools
 import weakref
 from typing import Any, Callable, List
@@ -58,7 +58,7 @@ def end_session(unit: Unit, session: Any, kept: bool) -> None:
             session.commit()
         else:
             session.rollback()
-            session.expire_all()  # Also what an earlier session.commit() accepted.
+            session.expire_all()  # Includes changes that an earlier session.commit() accepted.
     except Exception:
         session.close()
         raise

@@ -28,7 +28,7 @@ def also(error: Aborted, other: Type[Exception]) -> Aborted:
 
 
 def django_cause(error: Error, wrappers: Iterable[Any]) -> Any:
-    """What Django would raise for the database error that caused this one. None without one."""
+    """The Django exception for the database error that caused this one, or None."""
     cause = database_cause(error)
     if isinstance(cause, db.Error):
         return cause

@@ -23,7 +23,7 @@ from .loans import loan_of
 from .rules import Rules, why_unpromotable
 from .write_guard import inherited_rules, refuse_stray_write
 
-# What Django's connect() and close() reset.
+# The attributes that Django's connect() and close() reset.
 _BLOCK_STATE = ("autocommit", "in_atomic_block", "savepoint_ids", "atomic_blocks", "needs_rollback",
                 "run_on_commit")
 _IDLE, _OPEN, _UNKNOWN = 0, 2, 4  # PGTransactionStatusType
@@ -125,7 +125,7 @@ class Membership:
                 connection.autocommit = value
 
     def _status(self) -> int:
-        """Only PostgreSQL's drivers tell it."""
+        """Only PostgreSQL's drivers report the status."""
         connection = self.wrapper.driver_connection
         if not self._postgresql or connection is None:
             return _UNKNOWN

@@ -1,4 +1,5 @@
-"""What the guards of Django's databases know of a scope, in any thread and after its end."""
+"""The state of a scope that the guards of Django's databases read, in any thread and after the
+scope has ended."""
 import threading
 from typing import Any, Container, Dict, Optional, Tuple
 from weakref import WeakKeyDictionary

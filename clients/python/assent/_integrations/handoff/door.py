@@ -123,7 +123,7 @@ def _private_directory() -> Path:
 
 
 def _remove_dead_sockets(directory: Path) -> None:
-    """Those of workers that were killed."""
+    """Removes the sockets of workers that were killed."""
     for path in directory.iterdir():
         if _NAME.fullmatch(path.name) and path.is_socket():
             with socket.socket(socket.AF_UNIX) as probe, suppress(OSError):

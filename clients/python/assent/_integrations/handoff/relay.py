@@ -1,4 +1,4 @@
-"""What a middleware needs in order to pass one request on."""
+"""The data and helpers with which a middleware forwards a request to another worker."""
 import json
 from typing import IO, Any, Callable, Dict, List, Mapping, NamedTuple, Tuple, Union
 
@@ -7,7 +7,7 @@ from ..._transaction.unit import Unit
 from ..responses import Response
 from .door import Message
 
-OBJECTS = "assent.objects"  # In a request that was passed on: the names of those left behind.
+OBJECTS = "assent.objects"  # In a forwarded request: the names of the omitted objects.
 _BODY_BYTES_MAX = 64 << 20
 
 
@@ -37,8 +37,8 @@ def read_body(stream: Union[IO[bytes], Any]) -> bytes:
 
 
 def split(values: Mapping[str, Any], reruns_outer: bool) -> Tuple[Dict[str, Any], List[str]]:
-    """What middleware has added to a request: the data, and the names of the other objects.
-    `reruns_outer`: the holder runs outer middleware too, which may add those again."""
+    """Splits the values that middleware added to a request into data and the names of other
+    objects. `reruns_outer`: the holder also runs outer middleware, which may add those again."""
     data = {name: value for name, value in values.items() if is_data(value)}
     objects = [name for name in values if name not in data]
     if objects and not reruns_outer:

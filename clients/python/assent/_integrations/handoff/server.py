@@ -12,8 +12,8 @@ from typing import Dict, List, Optional
 
 
 def identify(port: object, application: object) -> Optional[str]:
-    """Parking.server. `port`: that of the request. `application`: JSON that tells the applications
-    of one server apart. None if the system does not show the sockets."""
+    """Parking.server. `port`: the request's port. `application`: JSON that distinguishes the
+    applications of one server. None if the system does not show the sockets."""
     sockets = _sockets(os.getpid(), str(port))
     if sockets is None:
         return None
@@ -73,5 +73,5 @@ def _listening_port(descriptor: int) -> Optional[str]:
 
 
 def directory() -> Path:
-    """That of the sockets for handoffs."""
+    """The directory of the handoff sockets."""
     return Path(tempfile.gettempdir(), f"assent-{os.geteuid()}")

@@ -1,6 +1,6 @@
-"""What the interceptors of requests and httpx have in common. Both libraries pass each hop of a
-redirect to a transport. The headers are added there, to a copy of the request, so they reach
-neither the next hop nor an object of the application."""
+"""Code shared by the interceptors of requests and httpx. Both libraries pass each hop of a redirect
+to a transport. The headers are added there, to a copy of the request, so they reach neither the
+next hop nor an object of the application."""
 from contextlib import contextmanager
 from typing import Any, Callable, Iterator, Optional, Tuple
 

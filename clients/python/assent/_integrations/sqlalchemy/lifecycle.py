@@ -31,7 +31,7 @@ def handle(session: Any) -> Any:
         level.exposed = True
     if scope.nesting.block is not None and not scope.nesting.safeguards.on:
         return public
-    if session.assent_handle is None:  # Each Session's tells whose a callback is.
+    if session.assent_handle is None:  # A handle per Session identifies the owner of a callback.
         outermost = scope.nesting.block is None and levels[0].parent is None
         session.assent_handle = public if outermost else type(public)(public._core)
         session.assent_handle._note_callback = functools.partial(_note_callback, levels)
@@ -90,7 +90,7 @@ def _on_begin(session: Any, transaction: Any, connection: Any) -> None:
     if isinstance(scope, OwnScope) and owns:
         scope.add(connection, session.assent_distributed)
     elif isinstance(scope, OuterScope) and transaction.parent is None and not levels[0].parent:
-        scope.claim(session, connection)  # Another thread may have come between.
+        scope.claim(session, connection)  # Another thread may have claimed it meanwhile.
 
 
 def _depth(transaction: Any) -> int:

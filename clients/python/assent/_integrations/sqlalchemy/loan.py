@@ -42,7 +42,7 @@ class PoolLease(PoolLoan, Lease):
     def __init__(self, pool: Any, check_in: Callable[[bool], Awaitable[None]],
                  overflow_limit: Optional[int], owner: Hashable, state: Any,
                  cursors: Cursors) -> None:
-        """`state`: what a later call needs to use the connection."""
+        """`state`: the data that a later call needs to use the connection."""
         super().__init__(pool, check_in, overflow_limit)
         self.owner = owner
         self.state = state

@@ -17,7 +17,7 @@ _PLACEHOLDER = ":p{}"
 
 
 class Outbox:
-    """That of one of a Session's databases."""
+    """The outbox of one of a Session's databases."""
 
     def __init__(self, session: Any, bind: Any) -> None:
         """`bind`: an engine, a mapped class, or None for the Session's default."""

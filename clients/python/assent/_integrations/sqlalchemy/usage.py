@@ -1,4 +1,4 @@
-"""A scope's use of one connection: screens its statements, and tells whose they are."""
+"""A scope's use of one connection: screens its statements, and attributes them to a level."""
 import functools
 import weakref
 from contextlib import suppress

@@ -89,7 +89,7 @@ class CallCore(JoinCore):
         return self._doom
 
     async def _take_turn(self) -> None:
-        """The wait starts anew whenever the turn passes to another call."""
+        """The timeout restarts whenever the turn passes to another call."""
         holder, limit = self.parking.holder, self.shared.service.lock_timeout_ms / 1000
         granted = holder.request_turn(self)
         while not granted.done():

@@ -12,7 +12,7 @@ class Verdict(enum.Enum):
 
 
 class Duty(enum.Enum):
-    """What the caller of a method has to do. A holder assigns each duty at most once."""
+    """The action that the caller of a method must take. A holder assigns each at most once."""
 
     NONE = enum.auto()
     WATCH = enum.auto()  # Wait for the leader's order.

@@ -60,7 +60,7 @@ class Parking(JoinCore):
             self.own.append(session.member)
 
     async def dismiss(self, call: object, failed: bool, has_used_sessions: bool) -> None:
-        """The call has ended, and its framework has let go of the connections."""
+        """The call has ended, and its framework has released the connections."""
         self._registered |= has_used_sessions
         await self._perform(self.holder.leave(call, failed, bool(self.sessions or self.callbacks)))
 
