@@ -1,4 +1,4 @@
-"""Grants on resources, locks and agent ids, and the record of what was denied and done."""
+"""Grants on resources, locks and agent ids, and the logging of denials and operator actions."""
 import unittest
 from typing import Any, Dict, List
 

@@ -15,7 +15,7 @@ from assent_testkit.wire import Direct, Grpc, Refused, Stream
 PROBE = {"agent.agent-probe": {"agent_ids": ["*"]}}
 BOUND = 5.0  # Seconds, as documented.
 
-# For each connection, a function that tells whether it is closed.
+# For each connection, a function that returns whether it is closed.
 Watched = Dict[str, Callable[[], bool]]
 
 

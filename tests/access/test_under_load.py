@@ -28,7 +28,7 @@ class Bank:
         self._stop = threading.Event()
         self._clients: List[Tuple[assent.Client, assent.Client]] = []
         self._workers: List[Any] = []
-        # By account: the amount of each gtrid that the client was told has committed.
+        # By account: the amount of each gtrid that was reported as committed.
         self.committed: Dict[str, Dict[str, int]] = {unique(): {} for _ in range(WORKERS)}
         for database in databases().values():
             database.run(*(f"INSERT INTO totals VALUES ('{one}', 0)" for one in self.committed))

@@ -131,7 +131,7 @@ class Reload(unittest.TestCase):
             {"resource": "added", "app_held": {"connection_id": "4000000000"}}])
         self.configure()
         wait_until("new branches are refused", self.refuses_branches)
-        for _ in range(2):  # Each hello follows at least one question to the leader.
+        for _ in range(2):  # Each hello follows at least one query to the leader.
             self.configure(table(name="other"))
             wait_until("there is a finding", lambda: 'add "other" to' in self.findings())
             self.configure()

@@ -30,7 +30,8 @@ class Call:
     effects: bool = False  # Whether any remain after the call, in its own service or the other.
 
     def statuses(self) -> List[int]:
-        """What its caller must see, followed by what the service must see of its own call."""
+        """The status that its caller must see, then the one that the service must see in its own
+        call."""
         if self.lost:
             return [0]
         return [self.status, *(self.inner.statuses() if self.inner and self.status == 200 else ())]

@@ -1,4 +1,4 @@
-"""What the applications for Flask and FastAPI share."""
+"""Code shared by the Flask and FastAPI applications."""
 from typing import Any
 
 import sqlalchemy as sa

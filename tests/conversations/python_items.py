@@ -1,4 +1,4 @@
-"""What the applications for Django, Flask and FastAPI share."""
+"""Code shared by the Django, Flask and FastAPI applications."""
 import os
 from typing import Any, Dict, Optional
 

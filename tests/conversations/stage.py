@@ -23,7 +23,7 @@ _CALLER_ROW = "0"
 
 @dataclass
 class Play:
-    """One run of a conversation, and what it has left."""
+    """One run of a conversation, and its results."""
 
     id: str  # The prefix of its rows and hooks.
     replies: List[Dict[str, Any]]

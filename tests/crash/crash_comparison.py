@@ -1,4 +1,4 @@
-"""Crashes a database, and compares its data with what the applications were told."""
+"""Crashes a database, and compares its data with the outcomes reported to the applications."""
 import random
 import threading
 import time
@@ -90,7 +90,7 @@ class Comparison:
         site.expect("every transaction has ended", lambda: not site.report("list")["transactions"])
         self._check_released("primary", site.database)
         self._check_released("ledger", site.ledger.database)
-        if site.kind == "postgresql":  # Tells the standby at once what the crash has aborted.
+        if site.kind == "postgresql":  # The standby learns of the crash's aborts at once.
             site.database.run("CHECKPOINT")
         site.wait_for_replica()
         self._check_released("replica", site.replica)

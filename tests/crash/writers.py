@@ -1,4 +1,4 @@
-"""Applications that write until the database crashes, and record what they were told."""
+"""Applications that write until the database crashes, and record the reported outcomes."""
 import random
 import threading
 from contextlib import ExitStack, closing

@@ -1,5 +1,5 @@
 """Sessions that stay inside aborted branches. The applications use the bare API and then do
-nothing, which the servers can't tell from a frozen process or a lost host."""
+nothing, which the servers can't distinguish from a frozen process or a lost host."""
 import os
 import time
 import unittest
@@ -111,12 +111,12 @@ class Sample(Sessions):
 class Faults(Sessions):
     def test_branch_of_a_lost_leader_is_ended(self) -> None:
         stuck = Application(self.bed).begin()
-        Application(self.bed).begin().abort().wait_until_free()  # The agent has heard of both.
+        Application(self.bed).begin().abort().wait_until_free()  # The agent now knows of both.
         self.bed.node.stop()
         self.bed.node.start()
         stuck.wait_until_free()
 
-    def test_branch_that_no_agent_heard_of_is_reported(self) -> None:
+    def test_branch_unknown_to_all_agents_is_reported(self) -> None:
         stuck = Application(self.bed).begin(named="999999", tag=False)
         self.bed.node.stop()
         self.bed.node.start()
@@ -159,7 +159,7 @@ class Faults(Sessions):
 
 
 class OnlyPostgresql(Sessions):
-    def test_tagged_branch_that_no_agent_heard_of_is_ended(self) -> None:
+    def test_tagged_branch_unknown_to_all_agents_is_ended(self) -> None:
         stuck = Application(self.bed).begin(named="999999")
         self.bed.node.stop()
         self.bed.node.start()
@@ -224,7 +224,7 @@ class MariadbSample(Sample):
 class MariadbFaults(Faults):
     kind = "mariadb"
 
-    def test_anchors_name_the_sessions_that_no_agent_heard_of(self) -> None:
+    def test_anchors_name_the_sessions_unknown_to_all_agents(self) -> None:
         current: Any = {"mark": "m", "proofs": True}
         self.bed.transfer_and_mark()
         prepared, promoted = Application(self.bed), Application(self.bed)

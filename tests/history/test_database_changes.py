@@ -72,7 +72,7 @@ class Standbys(Scenario):
 
 
 class Failback(Scenario):
-    """The role moves between agents, of which only one knows what happened to a branch."""
+    """The role moves between agents, of which only one knows how a branch ended."""
 
     def fail_over(self) -> None:
         self.bed.primary.database.stop()
@@ -337,7 +337,7 @@ class ReplacedDataOnMariadb(ReplacedData):
 
 
 class StaleOrder(Scenario):
-    """A former primary's agent is told to commit while the primary is down, and keeps retrying."""
+    """A former primary's agent receives COMMIT while the primary is down, and keeps retrying."""
 
     def test_failover_does_not_report_a_repaired_loss_again(self) -> None:
         bed = self.install(apply_wait_ms=100)
@@ -369,7 +369,7 @@ class StaleOrder(Scenario):
 
 
 class OrderAtStandby(Scenario):
-    """The standby's agent is told to commit while the primary's agent is down."""
+    """The standby's agent receives COMMIT while the primary's agent is down."""
 
     def test_report_before_the_new_generation_is_dismissed(self) -> None:
         bed = self.install(apply_wait_ms=100)

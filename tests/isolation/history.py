@@ -61,7 +61,7 @@ def find_anomalies(history: Sequence[Attempt], final: Lists) -> List[Anomaly]:
     final = defaultdict(tuple, final)
     stored = {Append(key, element) for key, elements in final.items() for element in elements}
     writers = {append: attempt for attempt in history for append in attempt.appends}
-    # What a snapshot has returned must be right even if it fails later.
+    # A snapshot's reads must be correct even if it fails later.
     effective = [one for one in history if one.committed or one.snapshot
                  or (one.committed is None and not stored.isdisjoint(one.appends))]
     found = list(_check_lists(final, writers))

@@ -15,7 +15,7 @@ _ticks = itertools.count(1)  # Also the source of unique elements.
 
 
 class Recorded:
-    """A transaction or snapshot that notes what it does."""
+    """A transaction or snapshot that records its operations."""
 
     def __init__(self, tx: Any, connections: Mapping[str, Any] = {}, *, snapshot: bool = False,
                  note: str = "") -> None:

@@ -87,7 +87,7 @@ class Checker(unittest.TestCase):
         torn = attempt("x=1 y=", snapshot=True, committed=False)
         self.expect(["cycle"], "x=1 y=2", "x+1 y+2", torn)
 
-    def test_a_snapshot_sees_what_was_acknowledged(self) -> None:
+    def test_a_snapshot_sees_acknowledged_commits(self) -> None:
         writers = "x+1", attempt("x+2", acknowledged=5)
         self.expect([], "x=12", *writers, attempt("x=", snapshot=True, began=4))
         self.expect(["stale snapshot"], "x=12", *writers, attempt("x=", snapshot=True, began=6))

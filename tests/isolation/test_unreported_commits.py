@@ -20,7 +20,7 @@ _GRACE_MS = 600_000  # Outlasts every test.
 
 
 class Application:
-    """Has its own connections, and reports its commits only when told to."""
+    """Has its own connections, and reports its commits only on request."""
 
     def __init__(self, bed: Testbed) -> None:
         self._client = bed.client("")

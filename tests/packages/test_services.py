@@ -1,5 +1,5 @@
-"""Services in C++, built outside of the checkout, move money while the coordinator that leads is
-killed. SERVICES names them, with colons between."""
+"""Services in C++, built outside the checkout, transfer money while the leader is killed. SERVICES
+is a colon-separated list of them."""
 import functools
 import os
 import subprocess
@@ -10,7 +10,7 @@ import test_bank
 
 
 class Services(test_bank.Bank):
-    """The test itself is the one of the Python client."""
+    """Reuses the test of the Python client."""
 
     def ways(self) -> List[Callable[[], None]]:
         return [functools.partial(self.with_service, program)

@@ -73,7 +73,7 @@ class SampleCluster(Testbed):
         return found
 
     def histories(self) -> Dict[str, Any]:
-        """What the log says about the history of each database."""
+        """The history of each database, as the log records it."""
         return {name: {"torn": self.ctl_json("root", "resource", "torn", name, exits=(0, 3)),
                        **{field: getattr(self.resource(name), field)
                           for field in ("identity", "generation", "loss", "loss_proven")}}

@@ -1,4 +1,4 @@
-"""What a service has with Assent and with hand-written XA: its pools, and its counters."""
+"""Code shared by the services with Assent and with hand-written XA: pools and counters."""
 from contextlib import ExitStack
 from typing import Any, Dict, List, Mapping, Optional, Tuple
 

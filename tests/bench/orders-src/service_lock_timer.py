@@ -1,5 +1,5 @@
-"""Times the lock on the first stock row, from the reply to its UPDATE to the reply to XA COMMIT.
-It works in the driver's connection, so it is the same whoever sends these statements."""
+"""Times the lock on the first stock row, from the reply to its UPDATE to the reply to XA COMMIT. It
+works in the driver's connection, so it does not depend on which code sends these statements."""
 import threading
 import time
 from typing import Optional, Tuple

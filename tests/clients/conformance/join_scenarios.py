@@ -1,4 +1,4 @@
-"""A join counts whole or not at all."""
+"""The work of a join commits completely or not at all."""
 from typing import Tuple
 
 from assent_testkit.driver import Driver
@@ -9,7 +9,7 @@ from scenario import BOTH, MY, PG, Scenario, insert, observer, run
 
 class Joins(Scenario):
     for_scopes = True
-    variants = ("agent", "own")  # Who holds the connections of the called service.
+    variants = ("agent", "own")  # The holder of the called service's connections.
 
     def setUp(self) -> None:
         super().setUp()

@@ -1,4 +1,4 @@
-"""What the tests need to build and run Java programs, including those of the guide."""
+"""Helpers that build and run Java programs, including those of the guide."""
 import re
 import subprocess
 from pathlib import Path

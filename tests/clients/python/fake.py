@@ -1,4 +1,4 @@
-"""Coordinators and agents of this process's own, which answer as a test tells them to."""
+"""In-process fake coordinators and agents with scripted replies."""
 import socket
 import threading
 import weakref
@@ -16,7 +16,7 @@ from assent.v1 import common_pb2, status_details_pb2
 from assent.v1 import transaction_service_pb2 as api
 from assent.v1 import transaction_service_pb2_grpc as door_grpc
 
-# What is done in place of the usual answer: it gets the request and the call.
+# A handler that replaces the default reply. It receives the request and the call.
 Answer = Callable[[Any, grpc.ServicerContext], Any]
 
 GTRID = "bank.0000000000001.0000.00000001.00000000"
@@ -24,7 +24,7 @@ GTRID = "bank.0000000000001.0000.00000001.00000000"
 
 def refuse(code: grpc.StatusCode, message: str, with_detail: bool = True,
            **detail: Any) -> Answer:
-    """Without a detail: as gRPC's own library answers, when nobody knows what was done."""
+    """Without a detail, the error looks like one from the gRPC library, whose effect is unknown."""
     def answer(_request: Any, call: grpc.ServicerContext) -> Any:
         if with_detail:
             status = status_details_pb2.StatusDetails(code=code.value[0], message=message)
@@ -50,7 +50,7 @@ def refuse_with(code: grpc.StatusCode, details: bytes) -> Answer:
 
 
 def lost(usual: Answer) -> Answer:
-    """The work is done, and its answer does not arrive."""
+    """Executes the request, and drops its reply."""
     def answer(request: Any, call: grpc.ServicerContext) -> Any:
         usual(request, call)
         call.abort(grpc.StatusCode.UNAVAILABLE, "Socket closed")
@@ -59,7 +59,7 @@ def lost(usual: Answer) -> Answer:
 
 
 class _Server:
-    """Keeps what it was asked, and answers by the next of `answers`, or as usual."""
+    """Records requests, and replies with the next of `answers` or with the default."""
 
     def __init__(self) -> None:
         self.asked: List[Tuple[str, Any]] = []
@@ -96,7 +96,7 @@ class _Server:
 class Coordinator(_Server, door_grpc.TransactionServiceServicer):
     def __init__(self, kinds: Optional[Dict[str, str]] = None) -> None:
         self.kinds = kinds or {"pg": "postgresql", "my": "mariadb"}
-        self.attending: "Queue[int]" = Queue()  # Who calls Attend, each time.
+        self.attending: "Queue[int]" = Queue()  # The client id of each Attend call.
         self.knows_attend = True
         self.token = ""
         self.checks_accounts = False

@@ -171,7 +171,7 @@ class ByHand(WithServers):
             call.finish(200, self.receipt(call, "join=j1"))
         self.assertEqual(self.asked(), ["Commit"])
 
-    def test_what_prevents_the_commit(self) -> None:
+    def test_conditions_that_prevent_the_commit(self) -> None:
         with self.assertRaisesRegex(assent.Aborted, "POST grpc://stock/Reserve has not ended"):
             with self.client.transaction() as tx:
                 tx.call("POST", URL)

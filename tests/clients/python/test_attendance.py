@@ -1,4 +1,4 @@
-"""A coordinator sees whether the process lives."""
+"""The liveness stream, by which a coordinator detects the death of a client."""
 import os
 import subprocess
 import sys
@@ -38,7 +38,7 @@ class Attending(unittest.TestCase):
     def came(self) -> int:
         return self.coordinator.attending.get(timeout=HANG_TIMEOUT)
 
-    def test_the_client_that_begins_attends_until_it_says_goodbye(self) -> None:
+    def test_liveness_stream_lasts_from_begin_until_close(self) -> None:
         with self.client() as client:
             for _ in range(2):
                 with client.transaction():
@@ -51,7 +51,7 @@ class Attending(unittest.TestCase):
         leaving = [report.leaving for report in self.coordinator.requests("ReportFinished")]
         self.assertEqual(leaving, [number])
 
-    def test_a_client_that_is_used_again_says_goodbye_again(self) -> None:
+    def test_reused_client_reports_each_close(self) -> None:
         client = self.client()
         for closings in (1, 2):
             with client:
@@ -59,12 +59,12 @@ class Attending(unittest.TestCase):
                 self.came()
             self.assertEqual(len(self.coordinator.requests("ReportFinished")), closings)
 
-    def test_it_comes_again_and_again(self) -> None:
+    def test_liveness_stream_is_reopened_periodically(self) -> None:
         self.client().transaction().begin()
         number = self.came()
         self.assertEqual([self.came(), self.came()], [number] * 2)
 
-    def test_it_stays_where_its_transactions_are_while_it_begins_elsewhere(self) -> None:
+    def test_liveness_stream_stays_open_after_a_begin_at_another_node(self) -> None:
         other = Coordinator()
         self.addCleanup(other.stop)
         client = self.client()
@@ -99,7 +99,7 @@ class Attending(unittest.TestCase):
                         self.agent.address],
                        env={"PYTHONPATH": os.pathsep.join(sys.path)}, check=True, timeout=60)
         leaving = [report.leaving for report in self.coordinator.requests("ReportFinished")]
-        # It may end before it has attended.
+        # The process may exit before it has opened its liveness stream.
         self.assertEqual(leaving, [self.coordinator.requests("Begin")[0].client])
         self.assertNotEqual(leaving, [0])
 

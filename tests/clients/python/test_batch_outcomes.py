@@ -1,4 +1,4 @@
-"""When Client.batch sends its statements again, and what it says about their outcome."""
+"""When Client.batch retries its statements, and which outcome it reports."""
 from typing import Any
 
 import assent
@@ -29,7 +29,7 @@ class Batches(WithServers):
                                                heuristic=True))
         self.assertRaises(assent.AtomicityViolated, self.client.batch, WORK, client_key="k")
 
-    def test_failed_retry_says_nothing_about_the_lost_attempt(self) -> None:
+    def test_failed_retry_does_not_resolve_the_lost_attempt(self) -> None:
         self.coordinator.then("Batch", AWAY, answers(common_pb2.OUTCOME_ABORTED))
         self.assertRaises(assent.OutcomeUnknown, self.client.batch, WORK, client_key="k")
 

@@ -1,4 +1,4 @@
-"""What a join does with a borrowed connection, whatever the coordinator answers."""
+"""The handling of a join's borrowed connection, for each reply of the coordinator."""
 import asyncio
 import os
 import subprocess

@@ -1,5 +1,5 @@
 # mypy: allow-untyped-decorators
-"""The arguments of publish, and what test mode records without a database."""
+"""The arguments of publish, and the messages that test mode records without a database."""
 import asyncio
 import datetime
 import uuid

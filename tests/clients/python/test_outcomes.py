@@ -1,5 +1,5 @@
-"""What is repeated, what is not, and what may be said of the end: against servers that lose
-answers, refuse, and change their leader."""
+"""Retries and reported outcomes, against servers that lose replies, refuse calls and change their
+leader."""
 import asyncio
 import os
 import socket
@@ -53,13 +53,13 @@ class WithServers(unittest.TestCase):
         self.client = self.connect(self.coordinator.address, patience=replace(PATIENCE, **seconds))
 
     def asked(self, *servers: Any) -> List[str]:
-        """What ends transactions, in order."""
+        """The Commit and Rollback calls, in order."""
         return [method for server in servers or (self.coordinator,) for method, _ in server.asked
                 if method in ("Commit", "Rollback")]
 
 
 class Traces(WithServers):
-    """The header of W3C Trace Context, there and back."""
+    """The W3C Trace Context header in requests and replies."""
     CALLER = "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01"
     OWN = "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b8-01"
 
@@ -73,10 +73,10 @@ class Traces(WithServers):
                 call.send_initial_metadata((("traceparent", self.OWN),))
             return api.BeginReply(gtrid=fake.GTRID, remaining_ms=60_000)
 
-        # The first is lost, and goes with the header once more.
+        # The first attempt fails, and the retry sends the header again.
         self.coordinator.then("Begin", AWAY, *[begin] * 3)
 
-    def test_goes_with_begin_and_comes_back(self) -> None:
+    def test_header_is_sent_with_begin_and_returned(self) -> None:
         with self.client.transaction(traceparent=self.CALLER) as tx:
             self.assertEqual(tx.traceparent, self.OWN)
         with self.client.transaction() as tx:
@@ -85,7 +85,7 @@ class Traces(WithServers):
             self.assertEqual(tx.traceparent, "")
         self.assertEqual(self.came, [self.CALLER, None, None])
 
-    def test_without_threads_too(self) -> None:
+    def test_header_with_asyncio(self) -> None:
         async def work() -> None:
             async with assent.AsyncClient(self.coordinator.address,
                                           agents=self.agent.address, patience=PATIENCE) as client:
@@ -107,7 +107,7 @@ class Ends(WithServers):
         begun = self.coordinator.requests("Begin")[0]
         self.assertEqual((begun.label, begun.timeout_ms), ("order", 500_000))
 
-    def test_exception_of_the_body_rolls_back_and_comes_out(self) -> None:
+    def test_exception_of_the_body_rolls_back_and_propagates(self) -> None:
         with self.assertRaisesRegex(ZeroDivisionError, "mine"):
             with self.client.transaction() as tx:
                 raise ZeroDivisionError("mine")
@@ -115,7 +115,7 @@ class Ends(WithServers):
         assert tx.result is not None
         self.assertTrue(tx.result.aborted)
 
-    def test_agent_that_hangs_is_left_soon_after_the_deadline(self) -> None:
+    def test_call_to_a_hung_agent_times_out_soon_after_the_deadline(self) -> None:
         call_timeouts: List[float] = []  # As the agent receives them; a delay only reduces them.
 
         def hang(_request: Any, call: grpc.ServicerContext) -> work.OpenReply:
@@ -132,7 +132,7 @@ class Ends(WithServers):
         self.assertLess(max(call_timeouts, default=0), 3)
         self.assertEqual(self.asked(), ["Rollback"])
 
-    def test_failed_statement_says_why(self) -> None:
+    def test_failed_statement_reports_its_cause(self) -> None:
         self.agent.then("Execute", fails_with(
             cause=common_pb2.BRANCH_CAUSE_DEADLOCK, database_code="1213/40001",
             message="Deadlock found", branch_doomed=True))
@@ -214,7 +214,7 @@ class Doubt(WithServers):
         self.assertEqual({request.gtrid for request in self.coordinator.requests("Commit")},
                          {tx.gtrid})
 
-    def test_unknown_is_never_called_aborted(self) -> None:
+    def test_unknown_outcome_is_never_reported_as_aborted(self) -> None:
         self.give_up_after(commit=0.3)
         self.coordinator.then("Commit", *[AWAY] * 100)
         with self.assertRaisesRegex(assent.OutcomeUnknown, "resolve\\('bank") as raised:
@@ -228,7 +228,7 @@ class Doubt(WithServers):
         self.assertTrue(tx.commit().committed)  # Asks again.
         self.assertTrue(tx.commit().committed)
 
-    def test_asking_from_another_process(self) -> None:
+    def test_outcome_query_from_another_process(self) -> None:
         def is_active(request: Any, _call: Any) -> Any:
             return api.GetReply(transaction=api.Transaction(
                 gtrid=request.gtrid, outcome=common_pb2.OUTCOME_UNKNOWN, state=api.STATE_ACTIVE))
@@ -239,7 +239,7 @@ class Doubt(WithServers):
 
         self.assertTrue(self.client.outcome(fake.GTRID).unknown)
         self.assertTrue(self.client.resolve(fake.GTRID, timeout=0.1).unknown)
-        # That it asks again is seen where it has the time to, which 0.1 s may not be.
+        # The retries are checked without the short timeout, since 0.1 s may allow none.
         asked = len(self.coordinator.requests("Get"))
         self.coordinator.then("Get", is_active, is_active, AWAY, is_committed)
         self.assertEqual(str(self.client.resolve(fake.GTRID)), "COMMITTED")
@@ -248,7 +248,7 @@ class Doubt(WithServers):
         with self.assertRaisesRegex(assent.InvalidArgument, "gtrid: short"):
             self.client.outcome("x")
 
-    def test_lost_answer_of_a_statement_is_asked_for_again(self) -> None:
+    def test_statement_is_retried_after_a_lost_reply(self) -> None:
         self.agent.then("Open", fake.lost(self.agent.usual_open))
         self.agent.then("Execute", fake.lost(self.agent.usual_execute))
         with self.client.transaction() as tx:
@@ -259,7 +259,7 @@ class Doubt(WithServers):
         self.assertEqual([request.seq for request in executes], [1, 1, 2])
         self.assertEqual(executes[0], executes[1])
 
-    def test_statement_without_a_clear_answer_is_never_committed(self) -> None:
+    def test_statement_with_an_unknown_result_is_never_committed(self) -> None:
         self.give_up_after(work=0.3)
         self.agent.then("Execute", *[AWAY] * 100)
         with self.assertRaisesRegex(assent.Aborted, "may or may not have been executed") as raised:
@@ -268,7 +268,7 @@ class Doubt(WithServers):
         self.assertTrue(raised.exception.retryable)
         self.assertEqual(self.asked(), ["Rollback"])
 
-    def test_rollback_that_nobody_hears_is_still_one(self) -> None:
+    def test_undelivered_rollback_still_prevents_the_commit(self) -> None:
         self.give_up_after(commit=0.3, rollback=0.3)
         self.coordinator.then("Rollback", *[AWAY] * 100)
         tx = self.client.transaction().begin()
@@ -284,7 +284,7 @@ class Leaders(WithServers):
         self.other = fake.Coordinator()
         self.addCleanup(self.other.stop)
 
-    def test_goes_where_the_leader_is_named(self) -> None:
+    def test_follows_a_redirect_to_the_leader(self) -> None:
         self.coordinator.then("Begin", fake.refuse(
             grpc.StatusCode.UNAVAILABLE, "not leader", reason=common_pb2.REASON_NOT_LEADER,
             leader=self.other.address))
@@ -302,29 +302,29 @@ class Leaders(WithServers):
             pass
         self.assertEqual(self.asked(self.other), ["Commit"])
 
-    def test_asks_again_though_the_details_are_unreadable(self) -> None:
+    def test_retries_despite_unreadable_details(self) -> None:
         self.coordinator.then("Commit", fake.refuse_with(grpc.StatusCode.UNAVAILABLE, b"\xff\xff"))
         with self.client.transaction() as tx:
             pass
         self.assertIsNotNone(tx.result)
 
-    def test_tries_the_next_when_one_is_gone(self) -> None:
+    def test_tries_the_next_node_when_one_is_down(self) -> None:
         client = self.connect(f"{self.coordinator.address},{self.other.address}")
         with client.transaction():
             self.coordinator.stop()
         self.assertEqual(self.asked(self.other), ["Commit"])
 
-    def test_does_not_wait_for_a_host_that_says_nothing(self) -> None:
+    def test_does_not_wait_for_a_silent_host(self) -> None:
         with socket.create_server(("127.0.0.1", 0)) as silent:
             client = self.connect([f"127.0.0.1:{silent.getsockname()[1]}", self.other.address])
             client.transaction().begin()
 
     def perf_leaves_a_silent_host_within_four_seconds(self) -> None:
         began = time.monotonic()
-        self.test_does_not_wait_for_a_host_that_says_nothing()
+        self.test_does_not_wait_for_a_silent_host()
         self.assertLess(time.monotonic() - began, 4)
 
-    def test_waits_while_nobody_leads(self) -> None:
+    def test_retries_while_there_is_no_leader(self) -> None:
         client = self.connect([self.coordinator.address, self.other.address])
         self.coordinator.then("Begin", *[NOT_LEADER] * 3)
         self.other.then("Begin", *[NOT_LEADER] * 3)
@@ -334,7 +334,7 @@ class Leaders(WithServers):
 
 
 class Beginning(WithServers):
-    def test_nobody_there(self) -> None:
+    def test_no_reachable_coordinator(self) -> None:
         self.give_up_after(begin=0.3)
         self.coordinator.stop()
         with self.assertRaisesRegex(assent.Unavailable, "Begin at coordinator 127.0.0.1") as raised:
@@ -414,7 +414,7 @@ class Beginning(WithServers):
 
 
 class FindingAgents(WithServers):
-    def test_asks_each_until_one_serves_the_resource(self) -> None:
+    def test_tries_each_agent_until_one_serves_the_resource(self) -> None:
         other = fake.Agent(["stock"])
         self.addCleanup(other.stop)
         client = self.connect(self.coordinator.address, patience=replace(PATIENCE, work=0.3),
@@ -433,7 +433,7 @@ class FindingAgents(WithServers):
 
 
 class Repeating(WithServers):
-    def test_work_is_done_again_while_that_may_help(self) -> None:
+    def test_run_retries_only_transient_errors(self) -> None:
         self.give_up_after(commit=0.3)
         presumed = commits_with(outcome=common_pb2.OUTCOME_ABORTED,
                                 abort=common_pb2.Abort(cause=common_pb2.ABORT_CAUSE_PRESUMED))
@@ -484,12 +484,12 @@ class Streams(WithServers):
                                          for more in (0, 1)])
         yield work.ExecutePart(end=True, rows_affected=4)
 
-    def test_rows_come_in_parts(self) -> None:
+    def test_rows_are_streamed(self) -> None:
         self.agent.then("ExecuteStream", self.parts, self.parts)
         with self.client.transaction() as tx:
             self.assertEqual([row["n"] for row in tx.stream("pg", "SELECT n")], [0, 1, 2, 3])
             for row in tx.stream("pg", "SELECT n"):
-                break  # What is not read is dropped.
+                break  # Unread rows are discarded.
             tx.execute("pg", SQL, 1)
         self.assertEqual([request.seq for request in self.agent.requests("Execute")], [3])
 
@@ -519,7 +519,8 @@ class Asyncio(WithServers):
                         pass
                 self.coordinator.answers["Commit"].clear()
                 self.assertEqual(self.asked()[-1], "Commit")
-                # Only what has begun is rolled back, so the time runs from then on.
+                # Only a transaction that has begun is rolled back, so the timeout starts after
+                # Begin.
                 begun = asyncio.Event()
                 working = asyncio.ensure_future(self.cancelled(client, begun))
                 await asyncio.wait_for(begun.wait(), HANG_TIMEOUT)

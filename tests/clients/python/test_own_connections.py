@@ -1,5 +1,5 @@
-"""Which statements run on the user's connections, and when: a branch that may be prepared is ended
-by nothing but the outcome."""
+"""The statements that run on the application's connections, and their order. Only the outcome ends
+a branch that may be prepared."""
 import asyncio
 import unittest
 from typing import List, Optional, Sequence, Tuple
@@ -14,7 +14,7 @@ ABORTED = commits_with(outcome=common_pb2.OUTCOME_ABORTED)
 
 
 class Connection:
-    """Keeps what ran on it; one statement may fail."""
+    """Records its statements. One of them can be set to fail."""
 
     def __init__(self, number: int, fails: Optional[str] = None) -> None:
         self.ran: List[str] = []
@@ -31,7 +31,7 @@ class Connection:
 
 
 class PooledMysqlConnector:
-    """What mysql-connector's pooled connections offer: close() resets them for others."""
+    """A fake of mysql-connector's pooled connection, whose close() resets it for reuse."""
 
     __module__ = "mysql.connector.pooling"
 
@@ -50,7 +50,7 @@ class PooledMysqlConnector:
         return [(12,)]
 
     def close(self) -> None:
-        """Of a cursor. Of the connection it must not be called."""
+        """For use as a cursor. The client must not call it on the connection."""
 
     def disconnect(self) -> None:
         self.ran.append("(disconnected)")
@@ -72,7 +72,7 @@ class OwnConnections(WithServers):
         held = [branch.app_held for branch in self.coordinator.requests("Begin")[0].branches]
         self.assertEqual([(one.connection_id, one.finisher) for one in held],
                          [("11", common_pb2.FINISHER_APP), ("12", common_pb2.FINISHER_APP)])
-        self.client.close()  # Waits until the report is out.
+        self.client.close()  # Waits until the report is sent.
         reported = self.coordinator.requests("ReportFinished")[0].gids
         self.assertEqual([gid[-3:] for gid in sorted(reported)], [":my", ":pg"])
 
@@ -92,7 +92,7 @@ class OwnConnections(WithServers):
                                        "prepare pg", "primary", "finish"])
         self.assertEqual(self.my.ran[1:], ["mark", "check", "end my", "prepare my", "primary"])
 
-    def test_pending_branches_of_ours_count_as_done(self) -> None:
+    def test_own_pending_branches_count_as_applied(self) -> None:
         pending = [api.PendingBranch(gid=f"{gid}", resource=gid[-2:], yours=True)
                    for gid in (self.gid("pg"), self.gid("my"))]
         self.coordinator.then("Commit", commits_with(outcome=common_pb2.OUTCOME_COMMITTED,
@@ -103,7 +103,7 @@ class OwnConnections(WithServers):
         self.assertTrue(tx.result.applied)
         self.assertEqual(tx.result.pending, ())
 
-    def test_committed_stays_committed_though_nobody_answers_any_more(self) -> None:
+    def test_outcome_stays_committed_after_the_coordinator_stops_responding(self) -> None:
         self.give_up_after(commit=0.3)
         pending = [api.PendingBranch(gid=self.gid("pg"), resource="pg", yours=True),
                    api.PendingBranch(gid="other", resource="stock", reason="agent away")]
@@ -146,7 +146,7 @@ class OwnConnections(WithServers):
         with self.assertRaises(assent.OutcomeUnknown):
             with self.transaction():
                 pass
-        # MariaDB ties what is prepared to its session, which no pool may reset.
+        # MariaDB ties a prepared branch to its session, which no pool may reset.
         self.assertEqual(self.my.ran[-2:], ["prepare my", "(closed)"])
         self.assertEqual(self.pg.ran[-1], "prepare pg")
 
@@ -175,10 +175,10 @@ class OwnConnections(WithServers):
         with self.assertRaisesRegex(assent.Aborted, "my: its connection could not begin"):
             self.transaction().begin()
         self.assertEqual(self.pg.ran, ["begin pg", "abandon pg"])
-        self.assertEqual(self.my.ran, ["begin my"])  # What else it is at work on goes on.
+        self.assertEqual(self.my.ran, ["begin my"])  # Its existing transaction is unaffected.
         self.assertEqual(self.asked(), ["Rollback"])
 
-    def test_statements_go_where_the_connection_is(self) -> None:
+    def test_execute_is_refused_on_an_enlisted_resource(self) -> None:
         with self.assertRaisesRegex(assent.InvalidArgument, "pg uses an enlisted connection"):
             with self.transaction() as tx:
                 tx.execute("pg", "SELECT 1")

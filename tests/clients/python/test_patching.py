@@ -10,7 +10,7 @@ from test_outcomes import WithServers
 
 
 class Patching(WithServers):
-    def test_hook_that_does_not_take_is_an_error(self) -> None:
+    def test_hook_that_cannot_be_installed_is_an_error(self) -> None:
         def with_setattr(behavior: Any) -> Any:
             return type("Meta", (type,), {"__setattr__": behavior})("Driver", (), {"commit": id})
 

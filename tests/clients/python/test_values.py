@@ -1,4 +1,4 @@
-"""Python's values on their way into statements and out of results."""
+"""The conversion of Python values to parameters and from results."""
 import datetime
 import enum
 import unittest
@@ -44,7 +44,7 @@ class Parameters(unittest.TestCase):
             for postgresql in (True, False):
                 self.assertEqual(to_wire(given, "1", postgresql), expected, given)
 
-    def test_what_databases_write_differently(self) -> None:
+    def test_database_specific_encodings(self) -> None:
         duration = datetime.timedelta(days=-1, seconds=3661, microseconds=5)
         self.assertEqual(to_wire(duration, "1", True).text,
                          "-1 days 3661 seconds 5 microseconds")
@@ -113,7 +113,7 @@ class Results(unittest.TestCase):
             columns=[work.Column(name="x", type=column_type)],
             rows=[work.Row(values=[value])])).scalar()
 
-    def test_text_becomes_what_the_column_holds(self) -> None:
+    def test_text_is_converted_by_column_type(self) -> None:
         day, hours = datetime.timedelta(days=1), datetime.timedelta(hours=2, minutes=3, seconds=4)
         for column_type, text, expected in (
                 ("numeric", "12.50", Decimal("12.50")),
@@ -142,18 +142,18 @@ class Results(unittest.TestCase):
             found = self.read(column_type, Value(text=text))
             self.assertEqual((found, type(found)), (expected, type(expected)), text)
 
-    def test_what_python_has_no_value_for_stays_text(self) -> None:
+    def test_value_without_a_python_equivalent_stays_text(self) -> None:
         for column_type, text in (("timestamp", "infinity"), ("date", "0044-03-15 BC"),
                                   ("DATE", "0000-00-00"), ("interval", "1 mon"),
                                   ("oid 1007", "{1,")):
             self.assertEqual(self.read(column_type, Value(text=text)), text)
 
-    def test_other_values_come_as_they_are(self) -> None:
+    def test_other_values_are_returned_unchanged(self) -> None:
         for value, expected in ((Value(), None), (Value(integer=0), 0), (Value(real=0), 0.0),
                                 (Value(boolean=False), False), (Value(blob=b""), b"")):
             self.assertEqual(self.read("numeric", value), expected)
 
-    def test_arrays_come_back_as_they_went(self) -> None:
+    def test_arrays_round_trip(self) -> None:
         cases: List[List[Any]] = [[], ["", " ", "a,b", "{}", "\\", '"', "NULL", None, "ü"],
                                   [["a"], ["b"]]]
         for items in cases:

@@ -95,7 +95,7 @@ def test_may_write() -> None:
         assert not (expected and screening.is_plain_read(sql)), sql
 
 
-def test_may_write_tells_calls_from_other_parentheses() -> None:
+def test_may_write_distinguishes_calls_from_other_parentheses() -> None:
     for sql in ("WITH RECURSIVE a(n) AS (SELECT 1), b(n) AS (VALUES (1)) SELECT * FROM a, b",
                 "SELECT n::bit(3), substring(v FROM 1 FOR 2) FROM (VALUES (1, '')) AS a (n, v)",
                 "SELECT pg_catalog.version(), set_config('TimeZone', %(zone)s, false)",

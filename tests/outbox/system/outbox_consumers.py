@@ -94,7 +94,7 @@ class Consumers(OutboxCase):
         self.send(resource, data, headers={f"ce_{name}": one for name, one in attributes.items()})
         self.send(resource, {**attributes, "datacontenttype": "application/json", "data": data},
                   content_type="application/cloudevents+json")
-        for mode in ("binary", "structured"):  # The SDK tells them apart by the headers.
+        for mode in ("binary", "structured"):  # The SDK distinguishes them by the headers.
             record = self.read(consumer)
             event = events.from_kafka_event(
                 events.KafkaMessage(dict(record.headers()), record.key(), record.value()))

@@ -28,7 +28,7 @@ class Plan:
     messages: List[Message] = field(default_factory=list)
     tries: List[Try] = field(default_factory=list)
     rolls_back: bool = False
-    committed: Optional[bool] = None  # What the application was told, if anything.
+    committed: Optional[bool] = None  # The outcome reported to the application, if any.
 
 
 def draw_plan(dice: random.Random, entry: str, resources: Sequence[str],

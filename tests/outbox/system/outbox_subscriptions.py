@@ -40,7 +40,7 @@ class Subscription:
             self._broker.start()
 
     def finish(self) -> None:
-        """Consumes what is left in the broker."""
+        """Consumes the messages that remain in the broker."""
         self._stopped.set()
         self._pool.shutdown()
         self._follower.result()

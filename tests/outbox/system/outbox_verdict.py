@@ -1,5 +1,5 @@
-"""Compares what has arrived with what the databases have committed. Each function yields the
-violations that it finds."""
+"""Compares the delivered messages with the committed data. Each function yields the violations that
+it finds."""
 from collections import Counter, defaultdict
 from typing import Dict, Iterable, Iterator, Mapping, Sequence, Set, Tuple
 

@@ -14,7 +14,8 @@ from outbox_case import OutboxCase
 
 class Clone(OutboxCase):
     def operations_with_a_clone(self, bug: str = "") -> List[str]:
-        """What the service hears of a try that commits after the database was copied."""
+        """The operations that the service receives for a try that commits after the database was
+        copied."""
         cleanup = self.enterContext(ExitStack())
         database = PostgresqlDatabase(cleanup, PG, Postgresql(cleanup))
         bed = self.start(OutboxCluster({PG: database}, agents_each=2).add_defaults())

@@ -1,4 +1,4 @@
-"""What assent_publish accepts, and what then arrives."""
+"""The arguments that assent_publish accepts, and the resulting deliveries."""
 import assent
 from assent_testkit.outbox.cluster import OutboxCluster, service_of
 from assent_testkit.outbox.databases import BOTH, DRIVER_ERRORS, PG, journal_sql

@@ -31,7 +31,7 @@ class Worker(ABC):
 
 
 class Mode(ABC):
-    """What the workers of a process share."""
+    """The state that the workers of a process share."""
 
     @abstractmethod
     def open_worker(self) -> Worker: ...

@@ -15,7 +15,7 @@ from stacks import StackTest
 
 @dataclass(frozen=True)
 class Result:
-    """What one case threw and recorded, and the labels of the rows that each database kept."""
+    """The exception and events of one case, and the labels of the rows that each database kept."""
     thrown: str
     events: str
     postgresql: str

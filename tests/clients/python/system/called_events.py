@@ -1,4 +1,4 @@
-"""What the services of test_called_services.py share."""
+"""Code shared by the services of test_called_services.py."""
 import os
 from contextvars import ContextVar
 

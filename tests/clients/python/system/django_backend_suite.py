@@ -40,7 +40,7 @@ settings: Any = {"MIDDLEWARE": [], "DATABASES": {
 exec(sample("MIDDLEWARE", "django"), {}, settings)
 Entry = django_setup.configure(__name__, ASSENT=django_setup.servers(), **settings)
 require("assent.django")  # As in a project, after the settings.
-action: Callable[[], Any] = list  # What the view does.
+action: Callable[[], Any] = list  # The body of the view.
 
 
 def tearDownModule() -> None:

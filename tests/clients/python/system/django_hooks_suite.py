@@ -27,7 +27,7 @@ ZONES = {"acme": "Asia/Tokyo", "bolt": "Europe/Paris"}
 LANGUAGES = {"acme": "ja", "bolt": "fr"}
 request_id: ContextVar[str] = ContextVar("request_id", default="")
 seen: "Queue[Any]" = Queue()
-action: Callable[[], Any] = list  # What the view does.
+action: Callable[[], Any] = list  # The body of the view.
 
 
 def load_backend(name: str) -> Any:

@@ -48,7 +48,7 @@ Entry = django_setup.configure(
     CACHEOPS_CLIENT_CLASS=f"{__name__}.absent_redis", **ENGINE_SETTINGS)
 require("assent.django")
 other_thread = ThreadPoolExecutor(1)
-action: Work = list  # What the view does.
+action: Work = list  # The body of the view.
 
 
 def tearDownModule() -> None:

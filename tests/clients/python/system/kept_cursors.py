@@ -1,4 +1,4 @@
-"""The checks of what a handler keeps beyond the end of its call, for any framework."""
+"""Checks of the objects that a handler keeps beyond the end of its call, for any framework."""
 from contextlib import suppress
 from typing import Any, Callable, List
 

@@ -1,5 +1,5 @@
-"""Money moves between a real PostgreSQL and a real MariaDB, in each way that the package offers,
-while the coordinator that leads is killed. Then the books are compared with what clients heard."""
+"""Transfers money between PostgreSQL and MariaDB through each API of the package while the leader
+is killed. Then compares the databases with the outcomes that the clients received."""
 import asyncio
 import random
 import threading
@@ -14,14 +14,14 @@ from assent_testkit.timeouts import HANG_TIMEOUT
 from assent_testkit.waiting import wait_until
 from settled import wait_until_settled
 
-# What is written into each database beside the balance: one line for each transfer.
+# Each transfer also inserts one row into each database.
 NOTE = "INSERT INTO moved(id, amount) VALUES (%s, %s)"
 TAKE = "UPDATE purses SET balance = balance - %s WHERE id = %s"
 GIVE = "UPDATE purses SET balance = balance + %s WHERE id = %s"
 
 
 class Told:
-    """What clients heard, by gtrid."""
+    """The outcomes that the clients received, by gtrid."""
 
     def __init__(self) -> None:
         self.outcomes: Dict[str, assent.Outcome] = {}
@@ -60,10 +60,10 @@ class Bank(BooksTest):
         self.client = blocking_client(self.cluster)
         self.addCleanup(self.client.close)
 
-    # ---- Ways to move money ----------------------------------------------------------------------
+    # ---- Transfer methods ------------------------------------------------------------------------
 
     def ways(self) -> List[Callable[[], None]]:
-        """Each moves money until it is over, and notes what it heard."""
+        """Each runs transfers until `over` is set, and records their outcomes."""
         return [lambda: self.with_agents("2pc"), lambda: self.with_agents("3pc"),
                 self.with_own_connections, self.with_asyncio]
 
@@ -124,7 +124,7 @@ class Bank(BooksTest):
 
     # ---- The test --------------------------------------------------------------------------------
 
-    def test_books_are_right_though_the_leader_is_killed(self) -> None:
+    def test_balances_are_consistent_after_leader_kills(self) -> None:
         threads = [threading.Thread(target=way) for way in self.ways()]
         for thread in threads:
             thread.start()
@@ -144,7 +144,7 @@ class Bank(BooksTest):
         self.compare_with_told()
 
     def wait_for_each_way(self) -> None:
-        """Until more was committed in each of them."""
+        """Waits for further commits by each transfer method."""
         before = Counter(self.told.ways)
 
         def progress() -> int:

@@ -1,5 +1,5 @@
-"""Every coordinator is gone when Commit is sent: nobody is told an outcome that is not known, and
-anybody can ask for it later."""
+"""All coordinators are down when Commit is sent. The client reports an unknown outcome, which any
+process can resolve later."""
 import unittest
 from dataclasses import replace
 
@@ -25,7 +25,7 @@ class Doubt(unittest.TestCase):
                         cursor.execute("UPDATE accounts SET balance = 0")
                     killed = cluster.kill_coordinators()
             self.assertFalse(my.open)
-            with pg.cursor() as cursor:  # The next one may use it.
+            with pg.cursor() as cursor:  # The connection is reusable.
                 cursor.execute("SELECT count(*) FROM accounts WHERE balance = 0")
                 self.assertEqual(cursor.fetchone(), (0,))
             pg.close()

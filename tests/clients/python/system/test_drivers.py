@@ -1,4 +1,4 @@
-"""Connections of each driver's own, on real databases: the work is kept, or given up, on both."""
+"""Connections of each driver on real databases: the work commits or rolls back on both."""
 import asyncio
 import importlib
 import unittest
@@ -99,7 +99,7 @@ class Drivers(unittest.TestCase):
                     run(my)
                     raise ZeroDivisionError
         self.assertEqual(self.count(), (before[0] + 2, before[1] + 2))
-        # They are as they were: work without Assent needs its own commit.
+        # The connections are restored: work without Assent needs its own commit.
         for connection in (pg, my):
             run(connection)
             connection.rollback()

@@ -202,9 +202,9 @@ class Shared:
         def test_no_reconnect(self) -> None:
             for ping in (False, True):
                 self.own = self.open()
-                with self.transaction():  # What is cached about the session must not hide the ping.
+                with self.transaction():  # The cached session state must not hide the ping.
                     pass
-                self.reconnecting_ping()  # In mysqlclient, this enables reconnecting for good.
+                self.reconnecting_ping()  # In mysqlclient, this enables reconnecting permanently.
                 with self.assertRaises(assent.Aborted), self.transaction():
                     self.kill(self.own)
                     for sql in ["SET autocommit = 1", insert("a")] * 2:

@@ -287,8 +287,9 @@ class DjangosOwnBackends(Shared.Django):
 
 class DjangoBackends(Shared.Django):
     engines = "assent.django.backends"
-    # Django before 4.2 needs psycopg2, which begins its transactions by itself, and has to be told
-    # that PREPARE has ended one. A join does that at once, because its thread keeps the session.
+    # Django before 4.2 needs psycopg2, which begins its transactions by itself, and must be
+    # notified that PREPARE has ended one. A join does that at once, because its thread keeps the
+    # session.
     start, ending, join_ending = (
         ("begin", "prepare commit", "prepare commit") if django.VERSION >= (4, 2) else
         ("begin other", "prepare commit begin rollback", "prepare begin rollback commit"))

@@ -30,7 +30,7 @@ class Serializable(EntriesTest):
 
     def test_agents(self) -> None:
         def run(claim: Claim, **options: Any) -> None:
-            for _ in range(3):  # What these begin ahead has another level.
+            for _ in range(3):  # These begin transactions ahead at another level.
                 self.client.run(lambda tx: None)
             self.client.run(lambda tx: claim(tx.execute), **options)
 
@@ -249,7 +249,7 @@ class Snapshots(EntriesTest):
         for writer in writers:
             writer.result()
 
-    def test_sees_what_was_acknowledged_and_nothing_later(self) -> None:
+    def test_sees_acknowledged_commits_and_no_later_ones(self) -> None:
         async def read() -> None:
             async with async_client(self.cluster) as client, client.snapshot(RESOURCES) as view:
                 await asyncio.to_thread(self.add, "b")

@@ -1,4 +1,4 @@
-"""A join counts whole or not at all."""
+"""The work of a join commits completely or not at all."""
 import itertools
 import threading
 from concurrent.futures import ThreadPoolExecutor

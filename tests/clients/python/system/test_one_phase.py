@@ -80,7 +80,7 @@ class Shared:
             self.assertEqual(str(self.tx.result), "COMMITTED")
             self.assert_outcome("COMMITTED", "a")
 
-        def test_what_needs_two_phases(self) -> None:
+        def test_work_that_needs_two_phases(self) -> None:
             pg = f"{self.work} prepare commit"
             with self.costs("Commit(NEVER)", pg, decisions=1):
                 self.write(WRITE, assent.headers)

@@ -1,5 +1,5 @@
-"""What requests and httpx put into a caller's account. The service and the coordinator are mocks,
-so that a test can choose each reply and read the account."""
+"""The entries that requests and httpx add to a caller's account. The service and the coordinator
+are mocks, so that a test can choose each reply and read the account."""
 import asyncio
 import io
 import os
@@ -74,7 +74,7 @@ class Mock(ThreadingHTTPServer):
         self.server_close()
 
     def handle_error(self, *_: Any) -> None:
-        """The caller may have hung up."""
+        """The caller may have closed the connection."""
 
 
 class Receipts(WithServers):

@@ -113,7 +113,7 @@ class ReplacedCertificates(unittest.TestCase):
         self.addCleanup(lambda: run(client.close()))
         self.check_replacement(client, lambda: run(client.run(work)))
 
-    def test_slow_client_attends_again_after_its_certificate_was_refused(self) -> None:
+    def test_slow_liveness_stream_reopens_after_its_certificate_was_refused(self) -> None:
         """Otherwise the coordinator would not notice the death of the process."""
         with assent.Client(self.node.address, **self.options) as client:
             commit(client)

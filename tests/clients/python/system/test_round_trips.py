@@ -136,7 +136,7 @@ class Blocking(Transfers):
             self.assertRaises(psycopg2.Error, type(cursor).execute.__wrapped__, cursor, "wrong")
         self.assert_kept("", "")
 
-    def test_idle_client_reports_what_is_left(self) -> None:
+    def test_idle_client_sends_its_remaining_reports(self) -> None:
         self.enterContext(mock.patch("assent._transaction.reports._INTERVAL", 0.01))
         name = "assent_transactions_unused_total"
         before = self.servers.metric(name)

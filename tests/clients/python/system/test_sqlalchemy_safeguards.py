@@ -244,7 +244,7 @@ class InnerSessions(SafeguardsTest):
             add(sessions, Order(v="a"))
             self.assert_kept("a", "")
 
-    def test_what_would_be_wrong_is_refused(self) -> None:
+    def test_unsafe_use_is_refused(self) -> None:
         sessions = self.sessions()
         engine = sessions.kw["binds"][Order]
         tenant = {"schema_translate_map": {None: "other"}}
@@ -436,7 +436,7 @@ class InnerSessions(SafeguardsTest):
             fail()
         self.assert_kept("saw 1", "")
 
-    def test_job_does_not_see_what_an_earlier_one_left_open(self) -> None:
+    def test_job_does_not_see_the_open_session_of_an_earlier_one(self) -> None:
         sessions = self.sessions()
         with ThreadPoolExecutor(1) as executor, sessions() as session:
             executor.submit(session.begin).result()
@@ -533,7 +533,7 @@ class SessionsOfABlock(SafeguardsTest):
 
 
 class PlainTransactions(SafeguardsTest):
-    def test_what_is_not_a_hazard_is_allowed(self) -> None:
+    def test_use_without_a_hazard_is_allowed(self) -> None:
         engine, log = self.engine("psycopg"), self.engine("psycopg")
         sessions = orm.sessionmaker(engine, class_=session_class(self.offline, independent=[log]))
         with engine.connect().execution_options(isolation_level="AUTOCOMMIT") as automatic:

@@ -199,7 +199,7 @@ class WithoutServers(SessionsTest):
                 connection.execute(sa.text(sql))
         self.assert_kept("", "a")
 
-    def test_what_would_bypass_the_transaction_is_refused(self) -> None:
+    def test_work_that_would_bypass_the_transaction_is_refused(self) -> None:
         cls, engine = session_class(self.offline), self.engine("psycopg")
         plain = sa.create_engine(self.url("psycopg"), poolclass=sa.NullPool)
         with engine.connect() as connection:

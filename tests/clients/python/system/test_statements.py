@@ -1,4 +1,4 @@
-"""Statements and values on real databases, by way of their agents."""
+"""Statements and values on real databases, through their agents."""
 import datetime
 import subprocess
 import sys
@@ -43,7 +43,7 @@ class Statements(unittest.TestCase):
         self.client = blocking_client(self.cluster)
         self.addCleanup(self.client.close)
 
-    def test_values_come_back_as_they_went(self) -> None:
+    def test_values_round_trip(self) -> None:
         aware = MOMENT.replace(tzinfo=datetime.timezone.utc)
         own: Dict[str, Tuple[Any, ...]] = {
             "bank_pg": (True, -3 * DAY + datetime.timedelta(microseconds=5), uuid.uuid4(), aware,
@@ -92,7 +92,7 @@ class Statements(unittest.TestCase):
             self.assertEqual(sum(row[0] for row in tx.stream(
                 "bank_pg", "SELECT generate_series(1, %s::int)", 50_000)), 1_250_025_000)
 
-    def test_lock_that_comes_too_late_is_worth_another_try(self) -> None:
+    def test_lock_timeout_is_retryable(self) -> None:
         with self.client.transaction() as first:
             first.execute("bank_pg", "LOCK TABLE names")
             with self.assertRaises(assent.Aborted) as raised:
@@ -108,7 +108,7 @@ class Statements(unittest.TestCase):
                 tx.open("bank_my", read_only=True)
                 tx.execute("bank_my", "DELETE FROM names")
 
-    def test_resource_that_nobody_serves(self) -> None:
+    def test_resource_without_an_agent(self) -> None:
         with self.assertRaisesRegex(assent.InvalidArgument, "it serves: bank_pg"):
             with self.client.transaction() as tx:
                 tx.execute("nothing", "SELECT 1")

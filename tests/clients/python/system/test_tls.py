@@ -1,4 +1,4 @@
-"""Servers that want mutual TLS, with certificates as assentctl makes them."""
+"""Servers that require mutual TLS, with certificates from assentctl."""
 import asyncio
 import os
 import socket

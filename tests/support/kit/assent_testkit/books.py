@@ -1,5 +1,5 @@
-"""Purses in a real PostgreSQL and a real MariaDB, and a line for each transfer beside them, for
-tests that move money while coordinators are killed."""
+"""Accounts in PostgreSQL and MariaDB, with a row for each transfer, for tests that transfer money
+while coordinators are killed."""
 import unittest
 from typing import Any, Dict, Set
 
@@ -26,7 +26,7 @@ class BooksTest(unittest.TestCase):
             connection.close()
 
     def compare_books(self, committed: Set[str]) -> None:
-        """`committed`: the transfers from PostgreSQL to MariaDB of which clients were told so."""
+        """`committed`: the transfers from PostgreSQL to MariaDB that were reported as committed."""
         wait_until("no prepared branch is left", self.cluster.nothing_is_prepared)
         given = self._read(self.cluster.connect_postgresql())
         taken = self._read(self.cluster.connect_mariadb())

@@ -236,7 +236,8 @@ class Testbed(ExitStack):
         return found
 
     def submit(self, text: str, force: bool = False) -> int:
-        """Returns the policy's version. A new leader may refuse until it has heard from all."""
+        """Returns the policy's version. A new leader may refuse until all members have
+        responded."""
         return int(retry(lambda: self.leader().call("root", "ApplyPolicy", text=text, force=force),
                          ("UNAVAILABLE", "FAILED_PRECONDITION")).version)
 

@@ -1,4 +1,4 @@
-"""What MariaDB and MySQL have in common."""
+"""Code shared by MariaDB and MySQL."""
 import os
 import socket
 from abc import abstractmethod
@@ -21,7 +21,7 @@ class MysqlFamily(Server):
     mark_table = "assent_history"
     agent_options = {"witness": True}
     agent_privileges: str
-    source: str  # The server's word for a primary.
+    source: str  # The server's term for a primary.
     copyable_options: Sequence[str] = ("--innodb-use-native-aio=0",)
 
     @abstractmethod

@@ -1,4 +1,4 @@
-"""What all kinds of database server have in common."""
+"""The base class of all database servers."""
 import itertools
 import shutil
 import signal

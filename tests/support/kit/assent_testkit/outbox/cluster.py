@@ -178,7 +178,7 @@ class OutboxCluster(Testbed):
         return "\n".join(one["message"] for one in findings if "outbox: " in one["message"])
 
     def problems(self) -> List[str]:
-        """What the receivers have noticed."""
+        """The violations that the receivers have detected."""
         return self.webhook.problems + [
             f"early: {entry} has arrived before {resource} showed it"
             for entry, resource in self.consumer.early + self.service.early]

@@ -26,7 +26,7 @@ _EFFECTS = "CREATE TABLE effects (id varchar(80) NOT NULL, operation varchar(8) 
 
 
 class StepRefused(Exception):
-    """assent_step has told the consumer to refuse the request."""
+    """assent_step has returned that the consumer must refuse the request."""
 
 
 def journal_sql(entry: str) -> str:

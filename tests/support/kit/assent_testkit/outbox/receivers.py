@@ -1,5 +1,5 @@
-"""A consumer of messages, and a service for try, confirm and cancel. Both apply what arrives
-through the inbox, and first look whether all databases of its transaction show the commit."""
+"""A consumer of messages, and a service for try, confirm and cancel. Both apply each request
+through the inbox, and first check that all databases of its transaction show the commit."""
 import json
 import threading
 import zlib
