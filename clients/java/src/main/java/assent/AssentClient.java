@@ -114,8 +114,8 @@ public final class AssentClient implements AutoCloseable {
   }
 
   /**
-   * Runs the action in a caller's transaction, where it counts whole or not at all. An exception
-   * aborts that transaction. Reply to the caller only after this method has returned.
+   * Runs the action in a caller's transaction, atomically. An exception aborts that transaction.
+   * Reply to the caller only after this method has returned.
    *
    * @param context the caller's {@link Transaction#context}
    */
@@ -206,7 +206,7 @@ public final class AssentClient implements AutoCloseable {
   }
 
   /**
-   * Refuses new work, waits for the transactions of other threads, and disconnects. It rolls back
+   * Rejects new work, waits for the transactions of other threads, and disconnects. It rolls back
    * the caller's own transactions, and JTA transactions that do not end within the commit timeout.
    * Finished joins that hold connections get up to 5 s for their decisions. An interrupt does not
    * end the wait.

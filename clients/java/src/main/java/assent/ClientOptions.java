@@ -115,7 +115,7 @@ public final class ClientOptions {
   }
 
   /**
-   * Whether a transaction is its database's own until it uses a second connection, passes its
+   * Whether a transaction stays local to its database until it uses a second connection, passes its
    * context on, or otherwise needs a coordinator. Default: false.
    */
   public ClientOptions localFirst(boolean value) {
@@ -128,7 +128,7 @@ public final class ClientOptions {
   }
 
   /**
-   * Whether to refuse code that could commit apart from its transaction, instead of logging a
+   * Whether to refuse code that could commit separately from its transaction, instead of logging a
    * warning. ASSENT_SAFEGUARDS=1 also turns them on. Default: false.
    */
   public ClientOptions safeguards(boolean value) {

@@ -6,7 +6,7 @@ public enum Outcome {
   UNKNOWN,
   /** Every database keeps the change, or will as soon as it is reachable. */
   COMMITTED,
-  /** No database keeps anything. */
+  /** No database keeps any change. */
   ABORTED,
   /** The coordinators no longer retain the outcome. Inspect the databases. */
   EXPIRED

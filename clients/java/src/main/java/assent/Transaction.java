@@ -5,8 +5,8 @@ import java.util.UUID;
 import java.util.function.Consumer;
 
 /**
- * A transaction, as its work sees it. It has no commit method: the code that began it ends it.
- * After a failure of any call except {@link #tryExecute} it can only roll back, even if the
+ * The interface of a transaction for its body. It has no commit method: the code that began it ends
+ * it. After a failure of any call except {@link #tryExecute} it can only roll back, even if the
  * exception is caught. Several threads may use it at once.
  */
 public interface Transaction {
@@ -19,7 +19,7 @@ public interface Transaction {
   /** The text with which a called service joins. It may contain a secret token: do not log it. */
   String context();
 
-  /** Begins a call to a service. In contrast to {@link #context}, its receipt is checked. */
+  /** Begins a call to a service. Unlike {@link #context}, its receipt is checked. */
   default ServiceCall call(String method, String url) {
     return call(method, url, "", new byte[0]);
   }
@@ -58,7 +58,7 @@ public interface Transaction {
   /** Like {@link #executeBatch}, and then prepares the branch, which saves a round trip. */
   List<Rows> executeLast(String resource, List<Sql> statements);
 
-  /** Passes a result of any size to the consumer. The returned value has all but those rows. */
+  /** Passes a result of any size to the consumer. The returned value has the rest of the result. */
   Rows stream(String resource, Sql statement, Consumer<Row> consumer);
 
   /**

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What options and variables mean. */
+/** The interpretation of options and environment variables. */
 final class OptionsTest {
   /** Prints whether the environment names agents, or why it is refused. */
   public static void main(String[] arguments) {

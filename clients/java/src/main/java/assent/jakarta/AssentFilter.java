@@ -69,8 +69,8 @@ public final class AssentFilter implements Filter {
   }
 
   /**
-   * Limits a request's declared length, and what is held in memory: the response of a join, and the
-   * body of a request with an Idempotency-Key. Default: 10 MiB.
+   * Limits a request's declared length, and the data held in memory: the response of a join, and
+   * the body of a request with an Idempotency-Key. Default: 10 MiB.
    */
   public AssentFilter bodyBytesMax(int value) {
     if (value < 1 || value > 1 << 30) {

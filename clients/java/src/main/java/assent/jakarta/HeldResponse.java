@@ -29,8 +29,8 @@ import java.util.Objects;
 import java.util.TreeMap;
 
 /**
- * The response of a join. The container keeps its status and headers, and this class holds back
- * everything that would send them.
+ * The response of a join. The container keeps its status and headers, and this class defers every
+ * call that would send them.
  */
 final class HeldResponse extends HttpServletResponseWrapper {
   private static final String FORMAT = "servlet response 1";
@@ -99,7 +99,7 @@ final class HeldResponse extends HttpServletResponseWrapper {
     }
   }
 
-  /** Undoes what the handler has set. */
+  /** Undoes the handler's changes. */
   void discard() {
     if (!super.isCommitted()) {
       reset();

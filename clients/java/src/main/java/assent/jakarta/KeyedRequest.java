@@ -109,7 +109,7 @@ final class KeyedRequest extends HeldRequest {
     return getCharacterEncoding() == null ? fallback : Charset.forName(getCharacterEncoding());
   }
 
-  /** The default is ISO-8859-1 in Tomcat and UTF-8 in Jetty, and no API tells which applies. */
+  /** The default is ISO-8859-1 in Tomcat and UTF-8 in Jetty, and no API reveals which applies. */
   private Charset defaultFormCharset() {
     byte[] bytes = URLDecoder.decode(new String(body, ISO_8859_1), ISO_8859_1).getBytes(ISO_8859_1);
     return Arrays.equals(bytes, new String(bytes, UTF_8).getBytes(UTF_8)) ? UTF_8 : ISO_8859_1;

@@ -56,7 +56,7 @@ public final class AssentExchangeFilter implements ExchangeFilterFunction {
 
     @Override
     public Mono<Void> writeAndFlushWith(Publisher<? extends Publisher<? extends DataBuffer>> body) {
-      result.set(UUID.randomUUID().toString()); // A stream of events equals no other.
+      result.set(UUID.randomUUID().toString()); // An event stream matches no other body.
       return super.writeAndFlushWith(body);
     }
   }
@@ -67,7 +67,10 @@ public final class AssentExchangeFilter implements ExchangeFilterFunction {
     this.propagation = propagation;
   }
 
-  /** The first sees the service that a load balancer replaces, and the last the final host. */
+  /**
+   * The first filter sees the service name that a load balancer replaces, and the last sees the
+   * final host.
+   */
   WebClient.Builder addTo(WebClient.Builder builder) {
     return builder.filters(filters -> {
       filters.removeIf(one -> one == this);
@@ -81,7 +84,7 @@ public final class AssentExchangeFilter implements ExchangeFilterFunction {
   @Override
   public Mono<ClientResponse> filter(ClientRequest request, ExchangeFunction next) {
     if (request.attribute(Propagation.CALL).orElse(null) instanceof CarriedCall begun) {
-      return send(begun, request, next); // Perhaps again, for a load balancer's retry.
+      return send(begun, request, next); // This may be a load balancer's retry.
     }
     if (!propagation.isListed(request.url().toString())
         || propagation.leavesToApplication(

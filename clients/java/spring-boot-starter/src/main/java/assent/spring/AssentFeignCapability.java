@@ -70,7 +70,7 @@ public final class AssentFeignCapability implements Capability {
     }
   }
 
-  /** Null if there is none. */
+  /** The header's first value, or null. */
   private static String first(Map<String, Collection<String>> headers, String name) {
     return headers.entrySet().stream().filter(header -> header.getKey().equalsIgnoreCase(name))
         .flatMap(header -> header.getValue().stream()).findFirst().orElse(null);
@@ -97,7 +97,7 @@ public final class AssentFeignCapability implements Capability {
     }
   }
 
-  /** A balancer does not know an instance's own address, so that becomes the service's again. */
+  /** A balancer does not know an instance's own address, so it is replaced by the service's. */
   private static String forBalancer(String location, String requested, String answered) {
     return HostList.haveSameAddress(location, answered)
         && !HostList.haveSameAddress(requested, answered)

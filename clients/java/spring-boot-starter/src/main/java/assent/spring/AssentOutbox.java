@@ -91,7 +91,7 @@ public final class AssentOutbox {
   private static DataAccessException translate(SQLException error) {
     DataAccessException known =
         new SQLExceptionSubclassTranslator().translate("publish", null, error);
-    if (known instanceof BadSqlGrammarException) { // Its message would omit that of the database.
+    if (known instanceof BadSqlGrammarException) { // That exception omits the database's message.
       return new BadSqlGrammarException(error.getMessage(), "assent_publish_message", error);
     }
     return known != null ? known : new UncategorizedSQLException("publish", null, error);

@@ -199,7 +199,7 @@ public final class AssentPlatformTransactionManager extends AbstractPlatformTran
         definition.isReadOnly());
   }
 
-  /** Only REQUIRES_NEW says that the application expects a commit of its own. */
+  /** Only REQUIRES_NEW shows that the application expects a separate commit. */
   private static boolean isIndependent(TransactionDefinition definition) {
     return !(definition instanceof GivenUnit)
         && definition.getPropagationBehavior() == TransactionDefinition.PROPAGATION_REQUIRES_NEW;
@@ -252,7 +252,7 @@ public final class AssentPlatformTransactionManager extends AbstractPlatformTran
   }
 
   private Unit begin(TransactionDefinition definition) {
-    // Spring's timeout of zero has expired at once, and its connection holders enforce that.
+    // In Spring a timeout of zero expires immediately, which its connection holders enforce.
     RootUnit unit = client.newUnit(definition.getTimeout() <= 0 ? TransactionOptions.DEFAULT
         : TransactionOptions.DEFAULT.timeout(Duration.ofSeconds(definition.getTimeout())));
     unit.setPromotable(!client.cluster().safeguards().areOn());
@@ -359,7 +359,7 @@ public final class AssentPlatformTransactionManager extends AbstractPlatformTran
     return (TransactionObject) status.getTransaction();
   }
 
-  /** What Spring keeps for each transactional method, including those that only participate. */
+  /** Spring's state for each transactional method, including those that only participate. */
   private final class TransactionObject implements SmartTransactionObject, SavepointManager {
     private final boolean insideAnother; // A transaction of another manager.
     private final long messagesMark;

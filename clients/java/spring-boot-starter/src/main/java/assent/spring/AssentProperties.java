@@ -18,7 +18,7 @@ import org.springframework.core.env.SystemEnvironmentPropertySource;
 import org.springframework.util.StringUtils;
 
 /**
- * The properties below {@code assent}. Those of {@link ClientOptions} are null for its default.
+ * The properties below {@code assent}. Null selects the default of {@link ClientOptions}.
  *
  * @param resource the resource of the only or primary DataSource bean
  * @param resources the resources of DataSource beans, by bean name
@@ -37,8 +37,8 @@ public record AssentProperties(String resource, @DefaultValue Map<String, String
   public record TlsFiles(String caFile, String certFile, String keyFile, String serverName) {}
 
   /**
-   * The property {@code assent.safeguards}. It is no component, because Boot would then let
-   * ASSENT_SAFEGUARDS turn it off. The client reads that variable.
+   * The property {@code assent.safeguards}. It is not a record component, because Boot would then
+   * let ASSENT_SAFEGUARDS turn it off. The client reads that variable.
    */
   static boolean safeguards(ConfigurableEnvironment environment) {
     List<PropertySource<?>> sources = environment.getPropertySources().stream()

@@ -46,7 +46,7 @@ public final class AssentRequestInterceptor implements ClientHttpRequestIntercep
     }
   }
 
-  /** A reply with headers of its own. If it has a receipt, its body has been read. */
+  /** A reply with its own headers. If it has a receipt, its body has been read. */
   private record CollectedResponse(ClientHttpResponse response, HttpHeaders headers,
       InputStream body) implements ClientHttpResponse {
     @Override
@@ -94,7 +94,10 @@ public final class AssentRequestInterceptor implements ClientHttpRequestIntercep
     }
   }
 
-  /** The first sees the service that a load balancer replaces, and the last the final host. */
+  /**
+   * The first interceptor sees the service name that a load balancer replaces, and the last sees
+   * the final host.
+   */
   private void surround(List<ClientHttpRequestInterceptor> interceptors) {
     interceptors.removeIf(one -> one == this);
     if (!interceptors.isEmpty()) {
@@ -107,7 +110,7 @@ public final class AssentRequestInterceptor implements ClientHttpRequestIntercep
   public ClientHttpResponse intercept(HttpRequest request, byte[] body,
       ClientHttpRequestExecution execution) throws IOException {
     if (request.getAttributes().get(Propagation.CALL) instanceof CarriedCall begun) {
-      return send(begun, request, body, execution); // Perhaps again, for a load balancer's retry.
+      return send(begun, request, body, execution); // This may be a load balancer's retry.
     }
     try (CarriedCall call = propagation.begin(request.getURI().toString())) {
       if (call == null) {

@@ -25,7 +25,7 @@ final class Attempt {
     CURRENT.set(this);
     try {
       return work.get();
-    } catch (Throwable e) { // A proxy may throw a checked one.
+    } catch (Throwable e) { // A proxy may throw a checked exception.
       ownError = e;
       throw e;
     } finally {
@@ -43,7 +43,7 @@ final class Attempt {
     }
   }
 
-  /** The breaker reports this error. Work that has thrown it has seen its calls' replies. */
+  /** Records the breaker's error. If the work threw it, the work has seen its calls' replies. */
   synchronized void noteFailure(Throwable error) {
     if (abandonedBy == null && Causes.of(error).noneMatch(cause -> cause == ownError)) {
       abandonedBy = error;

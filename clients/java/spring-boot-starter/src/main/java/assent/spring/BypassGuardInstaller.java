@@ -19,7 +19,7 @@ import org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy;
  * which passes its connections to the {@link BypassGuard}.
  */
 final class BypassGuardInstaller implements BeanPostProcessor, PriorityOrdered {
-  /** Tells this class's advice from the application's. */
+  /** Distinguishes this class's advice from the application's. */
   interface Guarding extends MethodInterceptor {}
 
   private final BypassGuard guard = new BypassGuard();
@@ -44,7 +44,7 @@ final class BypassGuardInstaller implements BeanPostProcessor, PriorityOrdered {
     return guarded.contains(bean);
   }
 
-  /** Before those that wrap a pool in a class of their own. */
+  /** Runs before the post-processors that wrap a pool in their own class. */
   @Override
   public int getOrder() {
     return LOWEST_PRECEDENCE;
@@ -83,7 +83,7 @@ final class BypassGuardInstaller implements BeanPostProcessor, PriorityOrdered {
       Object proxy = factory.getProxy(bean.getClass().getClassLoader());
       guarded.add(name);
       return proxy;
-    } catch (RuntimeException e) { // As for a private class, or in a native image.
+    } catch (RuntimeException e) { // For example for a private class, or in a native image.
       Background.LOG.log(System.Logger.Level.DEBUG, "the bean '" + name + "' allows no proxy", e);
       return bean;
     }

@@ -18,7 +18,7 @@ final class CacheWrites {
   /** The key that stands for a whole cache. */
   static final Object ALL = new Object();
 
-  /** What a transaction has written for a key. The value is null after an eviction. */
+  /** The value that a transaction has written for a key, or null after an eviction. */
   record Written(ValueWrapper value) {}
 
   /** A manager may return a new object for each use of a cache, so only its name is stable. */
@@ -46,7 +46,7 @@ final class CacheWrites {
       if (value != null && status == TransactionSynchronization.STATUS_COMMITTED) {
         cache.put(key, value.get());
       } else {
-        evict(); // It is also right for an unknown outcome.
+        evict(); // Eviction is also correct for an unknown outcome.
       }
     }
   }
@@ -65,7 +65,7 @@ final class CacheWrites {
       return this;
     }
 
-    /** Null after the last one. */
+    /** Returns null after the last completion. */
     synchronized Pending completeOne() {
       return ++completed == added ? null : this;
     }
@@ -97,8 +97,9 @@ final class CacheWrites {
   }
 
   /**
-   * A null value evicts the key. Where Spring would write now, the old entry goes now: a separate
-   * transaction may have outdated it, and the caller may learn of the commit before this service.
+   * A null value evicts the key. Where Spring would write now, the old entry is evicted now: a
+   * separate transaction may have made it stale, and the caller may learn of the commit before this
+   * service.
    */
   void add(ResumedJoin call, Cache cache, Object key, ValueWrapper value) {
     Demarcated method = SpringTransaction.runningIn(call);
@@ -134,14 +135,14 @@ final class CacheWrites {
         && cache instanceof TransactionAwareCacheDecorator;
   }
 
-  /** Null if the cache itself has the answer. */
+  /** Null if the lookup must go to the underlying cache. */
   Written find(ResumedJoin call, Cache cache, Object key) {
     Pending pending = transactions.get(call.hookQueue());
     Write write = pending == null ? null : pending.find(cache.getName(), key);
     if (write == null) {
       return null;
     }
-    // Another manager's cache, or another tenant's, may have the same name. A miss is always right.
+    // Another manager's cache, or another tenant's, may have the same name. A miss is always safe.
     boolean same = write.cache.getNativeCache() == cache.getNativeCache()
         && Objects.equals(write.tenant, cluster.tenant());
     return new Written(same ? write.value : null);

@@ -7,7 +7,7 @@ import assent.internal.values.Causes;
 import java.util.Set;
 import java.util.concurrent.TimeoutException;
 
-/** What an application says about its calls to listed services. */
+/** Lets an application acknowledge the failures of its calls to listed services. */
 public final class Calls {
   /** By name, because each library is optional. */
   private static final Set<String> DECODING_ERRORS = Set.of("feign.codec.DecodeException",

@@ -50,7 +50,7 @@ final class CarriedCall implements AutoCloseable {
     addHeaders(headers, described);
   }
 
-  /** Likewise, after a redirect. An unlisted host gets none. */
+  /** Sets the headers after a redirect. An unlisted host gets none. */
   void addHeaders(BiConsumer<String, String> headers, Hop hop) {
     if (hop.number() == 0) {
       addHeaders(headers);

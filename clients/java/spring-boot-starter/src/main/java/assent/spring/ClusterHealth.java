@@ -8,7 +8,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 
-/** Finds out whether transactions can span databases. It has no types of the actuator. */
+/** Checks whether transactions can span databases. It uses no actuator types. */
 record ClusterHealth(AssentClient client, List<String> resources, Duration timeout) {
   /** The code and description of the actuator's status, and one detail. */
   record Report(String code, String description, String key, Object value) {}

@@ -73,7 +73,7 @@ final class CommitChain {
     }
   }
 
-  /** A database's own refusal, such as a deferred constraint, is left to the framework. */
+  /** A database's own error, such as a deferred constraint violation, is left to the framework. */
   private void finish() throws SQLException {
     boolean failedEarlier = work.hasFailed();
     try {

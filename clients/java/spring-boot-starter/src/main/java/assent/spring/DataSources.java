@@ -19,8 +19,8 @@ final class DataSources {
   private DataSources() {}
 
   /**
-   * The source and those that it borrows from, except behind one that takes part in transactions.
-   * Spring does not reveal the read-only data source of a lazy proxy.
+   * The source and the sources that it borrows from, except behind one that takes part in
+   * transactions. Spring does not reveal the read-only data source of a lazy proxy.
    */
   static Stream<DataSource> withTargets(DataSource source) {
     return Stream.concat(Stream.of(source), takesPart(source) ? Stream.empty()

@@ -24,7 +24,7 @@ final class Database extends DelegatingDataSource implements InfrastructureProxy
   private final boolean lazy;
   private final boolean routes;
   private final boolean guarded;
-  private volatile Boolean autoCommit; // Of the pool's connections, once one has been borrowed.
+  private volatile Boolean autoCommit; // The pool's mode, known after the first borrow.
 
   Database(Cluster cluster, String resource, DataSource pool, boolean guarded) {
     super(pool);

@@ -122,7 +122,7 @@ final class Databases {
     return all;
   }
 
-  /** That of the primary bean, which may be null, or else the only one. Otherwise null. */
+  /** The primary bean's database (the bean may be null), or else the only one. Otherwise null. */
   Database main(DataSource primary) {
     return find(primary).orElse(all.size() == 1 ? all.get(0) : null);
   }

@@ -13,9 +13,9 @@ import java.sql.Statement;
 import java.util.stream.Stream;
 import org.springframework.util.ClassUtils;
 
-/** A pool's connection that tells the {@link BypassGuard} of its writes. */
+/** A pool's connection that reports its writes to the {@link BypassGuard}. */
 final class GuardedConnection {
-  /** With all of them, an application can still cast to its driver's interfaces. */
+  /** With all interfaces, an application can still cast to its driver's. */
   private static final ClassValue<Class<?>[]> INTERFACES = new ClassValue<>() {
     @Override
     protected Class<?>[] computeValue(Class<?> type) {

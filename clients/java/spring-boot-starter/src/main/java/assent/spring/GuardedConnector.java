@@ -21,7 +21,7 @@ import reactor.core.publisher.Mono;
 
 /** The {@link GuardedRequestFactory} of a WebClient. */
 final class GuardedConnector implements ClientHttpConnector {
-  /** Lets WebClient write the first request again, and passes on what the hop keeps. */
+  /** Lets WebClient write the first request again, and passes on the parts that the hop keeps. */
   private static final class Redirected extends ClientHttpRequestDecorator {
     private final CarriedCall call;
     private final Hop hop;

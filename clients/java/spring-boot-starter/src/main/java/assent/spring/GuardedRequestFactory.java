@@ -46,7 +46,7 @@ final class GuardedRequestFactory extends AbstractClientHttpRequestFactoryWrappe
       return usual.execute(request, body);
     }
     boolean follows = transports.follows() && (request.getMethod() == HttpMethod.GET
-        || !(getDelegate() instanceof SimpleClientHttpRequestFactory)); // As that one does.
+        || !(getDelegate() instanceof SimpleClientHttpRequestFactory)); // It follows only for GET.
     Hop hop = call.firstHop(request.getMethod().name(), request.getURI().toString());
     while (true) {
       ClientHttpResponse response = sendHop(call, hop, request, body);

@@ -28,7 +28,7 @@ record Hop(HostList hosts, String first, String url, String method, boolean hasB
     return location != null && REDIRECTS.contains(status);
   }
 
-  /** The request that a redirect asks for. */
+  /** The request that follows a redirect. */
   Hop next(int status, String location) throws IOException {
     if (number == REDIRECTS_MAX) {
       throw new IOException("the request was redirected more than " + REDIRECTS_MAX + " times");
@@ -42,7 +42,7 @@ record Hop(HostList hosts, String first, String url, String method, boolean hasB
   private String resolve(String location) throws IOException {
     try {
       URI base = new URI(url);
-      // URI.resolve mistakes a base without a path, and a reference that is only a query.
+      // URI.resolve mishandles a base without a path, and a reference that is only a query.
       base = base.getRawPath().isEmpty() ? base.resolve("/") : base;
       URI target =
           base.resolve(new URI(location.startsWith("?") ? base.getRawPath() + location : location));

@@ -8,7 +8,7 @@ import org.springframework.jms.config.JmsListenerEndpointRegistry;
 import org.springframework.jms.listener.DefaultMessageListenerContainer;
 import org.springframework.jms.listener.MessageListenerContainer;
 
-/** A JMS session is no part of an Assent transaction, so it must redeliver after a rollback. */
+/** A JMS session is not part of an Assent transaction, so it must redeliver after a rollback. */
 final class JmsListeners {
   private JmsListeners() {}
 

@@ -34,7 +34,7 @@ final class JoinedCacheInstaller implements BeanPostProcessor, PriorityOrdered, 
     this.safeguards = safeguards;
   }
 
-  /** Before those that wrap a manager in a class of their own. */
+  /** Runs before the post-processors that wrap a manager in their own class. */
   @Override
   public int getOrder() {
     return LOWEST_PRECEDENCE;

@@ -34,7 +34,10 @@ final class JpaPersistenceUnit extends JpaTransactionManager implements Persiste
     this.database = database;
   }
 
-  /** Those of all factories, except on excluded data sources. Refuses what would bypass Assent. */
+  /**
+   * The units of all factories, except on excluded data sources. Refuses a setup that would bypass
+   * Assent.
+   */
   static List<PersistenceUnit> findAll(ListableBeanFactory beans, Databases databases) {
     List<PersistenceUnit> units = new ArrayList<>();
     beans.getBeansOfType(EntityManagerFactory.class).forEach((name, factory) -> {

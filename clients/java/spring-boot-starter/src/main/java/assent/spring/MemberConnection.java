@@ -15,11 +15,11 @@ import org.springframework.jdbc.datasource.DataSourceUtils;
 
 /**
  * The connection that Spring and Hibernate see. It borrows from the pool at its first use, so a
- * transaction does not depend on the databases that it leaves alone. While it is attached to a
+ * transaction does not depend on the databases that it does not use. While it is attached to a
  * transaction, the framework's COMMIT continues that transaction's commit. One thread uses it.
  */
 final class MemberConnection implements InvocationHandler {
-  /** Takes the place of the framework's COMMIT. */
+  /** Replaces the framework's COMMIT. */
   interface Commit {
     void run() throws SQLException;
   }
@@ -33,9 +33,9 @@ final class MemberConnection implements InvocationHandler {
   private Connection parked;
   /** Unless it is attached, Hibernate wants a separate transaction, as for a table of ids. */
   private boolean leftAutoCommit;
-  private boolean usedParkedOutside; // Of a transaction, since the last one.
+  private boolean usedParkedOutside; // Used outside a transaction since the last one.
   private boolean closed;
-  private boolean usedOutside; // Of a transaction, since the last one.
+  private boolean usedOutside; // Used outside a transaction since the last one.
   // The modes that the framework has asked for, and that the pool's connection may not have yet.
   private Boolean autoCommit;
   private Boolean readOnly;
@@ -165,7 +165,7 @@ final class MemberConnection implements InvocationHandler {
     return forward(target(), method, arguments);
   }
 
-  /** The call whose parked session takes the place of the pool's connection, or null. */
+  /** The call whose parked session replaces the pool's connection, or null. */
   private ResumedJoin call() {
     return database.asCall(
         transaction != null ? transaction.unit() : leftAutoCommit ? null : Unit.current());
@@ -295,7 +295,7 @@ final class MemberConnection implements InvocationHandler {
   }
 
   void close() throws SQLException {
-    if (transaction != null && !transaction.isEnding()) { // Its successor would be outside.
+    if (transaction != null && !transaction.isEnding()) { // Its successor would not enlist.
       transaction.unit().state().fail(new SQLException(database.resource() + ": the transaction's "
           + "connection was closed: release it with DataSourceUtils.releaseConnection, and keep "
           + "Spring's default for hibernate.connection.handling_mode", "08003"));

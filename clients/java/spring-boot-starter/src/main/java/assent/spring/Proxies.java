@@ -6,7 +6,7 @@ import java.util.stream.Stream;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.core.ResolvableType;
 
-/** Tells which proxy can replace a bean. */
+/** Determines which kind of proxy can replace a bean. */
 final class Proxies {
   private Proxies() {}
 

@@ -21,7 +21,7 @@ import org.springframework.util.function.SingletonSupplier;
  */
 final class RedirectGuardInstaller<T> implements BeanPostProcessor {
   /**
-   * @param direct supplies the one that follows no redirect, or null if the builder has none
+   * @param direct supplies the transport that follows no redirect, or null if the builder has none
    * @param follows whether the application wants redirects to be followed
    */
   record Transports<T>(T usual, Supplier<T> direct, boolean follows) {}
@@ -79,7 +79,7 @@ final class RedirectGuardInstaller<T> implements BeanPostProcessor {
     if (invoke("redirects", settings) == never) {
       return guard.of(new Transports<>(usual, () -> usual, false));
     }
-    if (!safeguards.areOn() && storesCookies(usual, settings)) { // A second would lack them.
+    if (!safeguards.areOn() && storesCookies(usual, settings)) { // A second would lack cookies.
       return usual;
     }
     Object direct = ReflectionUtils.invokeMethod(
@@ -93,7 +93,7 @@ final class RedirectGuardInstaller<T> implements BeanPostProcessor {
     }), true));
   }
 
-  /** Apache's and Jetty's clients do so by default. Boot 3 has no setting for it. */
+  /** Apache's and Jetty's clients store cookies by default. Boot 3 has no setting for it. */
   private boolean storesCookies(T transport, Object settings) {
     Object handling = ClassUtils.hasMethod(settingsType(), "cookieHandling")
         ? invoke("cookieHandling", settings) : null;

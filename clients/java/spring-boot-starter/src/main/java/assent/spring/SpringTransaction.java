@@ -49,14 +49,14 @@ final class SpringTransaction {
   private final List<Nested> savepoints = new ArrayList<>();
   private final Safeguards safeguards;
   private final Thread thread = Thread.currentThread();
-  private final AtomicInteger foreignStatements = new AtomicInteger(); // Of other threads.
+  private final AtomicInteger foreignStatements = new AtomicInteger(); // On other threads.
   private int savepointCount;
   private Unit suspendedScope;
   private boolean rollbackOnly;
   private boolean ending;
   private Throwable error;
   private AbortedException deadlock;
-  private RuntimeException notRolledBack; // The error of a commit that may have had its effect.
+  private RuntimeException notRolledBack; // The error of a commit that may have taken effect.
 
   SpringTransaction(Unit unit, Demarcated work, TransactionDefinition definition,
       Safeguards safeguards) {
@@ -250,7 +250,7 @@ final class SpringTransaction {
     contexts.forEach(PersistenceUnit.Context::cleanUp);
   }
 
-  /** The names of those that are open, oldest first. */
+  /** The names of the open savepoints, oldest first. */
   List<String> savepoints() {
     return savepoints.stream().map(nested -> nested.name).toList();
   }

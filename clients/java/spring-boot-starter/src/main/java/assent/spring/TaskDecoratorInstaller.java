@@ -20,8 +20,8 @@ import org.springframework.util.ClassUtils;
 
 /**
  * Replaces the beans that run tasks on other threads by proxies, which decorate each task. An
- * executor has room for only one TaskDecorator, and does not tell whether it has one. Only a
- * circuit breaker's caller always waits, so executors get their proxies only with safeguards.
+ * executor accepts only one TaskDecorator, and does not reveal whether it has one. Only a circuit
+ * breaker's caller always waits, so executors get their proxies only with safeguards.
  */
 final class TaskDecoratorInstaller implements BeanPostProcessor, PriorityOrdered {
   private static final Set<String> SUBMISSIONS = Set.of("execute", "submit", "submitCompletable",
@@ -36,7 +36,7 @@ final class TaskDecoratorInstaller implements BeanPostProcessor, PriorityOrdered
     this.safeguards = safeguards;
   }
 
-  /** Before Boot wraps an AsyncConfigurer in a class of its own. */
+  /** Runs before Boot wraps an AsyncConfigurer in its own class. */
   @Override
   public int getOrder() {
     return LOWEST_PRECEDENCE;
@@ -70,7 +70,7 @@ final class TaskDecoratorInstaller implements BeanPostProcessor, PriorityOrdered
     factory.addAdvice(advice);
     try {
       return factory.getProxy(beans.getBeanClassLoader());
-    } catch (RuntimeException e) { // As for a class of the JDK, or in a native image.
+    } catch (RuntimeException e) { // For example for a JDK class, or in a native image.
       Background.LOG.log(System.Logger.Level.WARNING, hazard + ", because it allows no proxy. "
           + "Declare it as an interface, or give its tasks to an AssentTaskDecorator");
       return bean;

@@ -14,7 +14,7 @@ final class BranchSavepoint implements Savepoint {
 
   private final long serial = SERIALS.incrementAndGet();
   private final String name;
-  private Savepoint ofDriver; // Null unless the driver has set it.
+  private Savepoint ofDriver; // Null unless the driver has set the savepoint.
 
   BranchSavepoint(String name) {
     this.name = name;

@@ -43,7 +43,7 @@ public final class ConnectionHandle extends Handle<Connection> {
   private final Set<Statement> statements = ConcurrentHashMap.newKeySet();
   private final AtomicBoolean closed = new AtomicBoolean();
   private final boolean explicit; // Its unit is set by enlist, and not by the calling thread.
-  private volatile Unit unit; // The last one in which it was obtained or used.
+  private volatile Unit unit; // The last unit in which it was obtained or used.
   private volatile boolean hasStatements;
 
   private ConnectionHandle(Cluster cluster, Lease lease, Unit unit, boolean explicit) {
@@ -217,7 +217,7 @@ public final class ConnectionHandle extends Handle<Connection> {
     }, (branch, noted) -> unit.connections().run(branch, statement, texts, rewritable, noted));
   }
 
-  /** Tells the lease if the call does not reach the driver. */
+  /** Notifies the lease if the call does not reach the driver. */
   private <T> T admitted(String first, OwnBranch.Call<T> call, Runner<T> runner)
       throws SQLException {
     AtomicBoolean reached = new AtomicBoolean();

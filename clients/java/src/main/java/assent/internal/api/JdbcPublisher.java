@@ -18,7 +18,7 @@ import java.sql.Types;
 import java.util.List;
 import java.util.UUID;
 
-/** Publishes a message on an own connection. */
+/** Publishes a message on the application's own connection. */
 public final class JdbcPublisher {
   private JdbcPublisher() {}
 

@@ -50,7 +50,7 @@ abstract sealed class BranchSql permits PostgresqlBranchSql, XaBranchSql {
   /** They may be a template, whose texts {@link #query} expands. */
   BranchStatements statements = BranchStatements.getDefaultInstance();
   BranchSteps steps = BranchSteps.getDefaultInstance();
-  /** From the moment that it is set, the branch may be prepared. */
+  /** Once it is set, the branch may be prepared. */
   volatile boolean prepareSent;
   /** Whether the session may keep the evidence of the agent's vote for this branch. */
   boolean verifiable;
@@ -104,7 +104,7 @@ abstract sealed class BranchSql permits PostgresqlBranchSql, XaBranchSql {
     return DatabaseErrors.hasToken(error, expand(token));
   }
 
-  /** Readies the connection for a branch. {@code fresh}: the application has not received it. */
+  /** Sets up the connection for a branch. {@code fresh}: the application has not received it. */
   abstract void take(boolean fresh) throws SQLException;
 
   /** The id from the driver's handshake may be that of a proxy. */
@@ -305,7 +305,7 @@ abstract sealed class BranchSql permits PostgresqlBranchSql, XaBranchSql {
             || !(error instanceof SQLTransactionRollbackException));
   }
 
-  /** Whether the error says that this is not the session or transaction that was begun. */
+  /** Whether the error shows that this is not the session or transaction that was begun. */
   final boolean markCheckFailed(Exception error) {
     return hasToken(error, steps.getOtherSessionToken());
   }

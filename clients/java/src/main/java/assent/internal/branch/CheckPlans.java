@@ -36,7 +36,7 @@ final class CheckPlans {
         + "'); RELEASE assent_check";
   }
 
-  /** Whether the error says that one of these statements is gone. If so, all are forgotten. */
+  /** Whether the error shows that one of these statements is gone. If so, all are forgotten. */
   boolean noteMiss(SQLException error) {
     if (!DatabaseErrors.hasState(error, "26000")
         || names.values().stream().noneMatch(name -> Causes.mention(error, name))) {

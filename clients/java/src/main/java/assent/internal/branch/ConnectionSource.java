@@ -47,7 +47,7 @@ public final class ConnectionSource {
   private final Map<Connection, Session> sessions =
       Collections.synchronizedMap(new WeakHashMap<>());
   private final BooleanSupplier exhaustion; // Null for an unknown pool.
-  private final Map<Thread, Deadline> borrowers = new ConcurrentHashMap<>(); // When each is slow.
+  private final Map<Thread, Deadline> borrowers = new ConcurrentHashMap<>(); // Slow after these.
   private final AtomicInteger generation = new AtomicInteger();
   private volatile DriverConnection.Api api;
 
@@ -158,7 +158,10 @@ public final class ConnectionSource {
     }
   }
 
-  /** Changes when a connection is discarded: its server may be demoted, so all check again. */
+  /**
+   * Changes when a connection is discarded: its server may be demoted, so all connections check
+   * again.
+   */
   int generation() {
     return generation.get();
   }

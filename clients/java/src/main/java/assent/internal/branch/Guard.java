@@ -35,15 +35,15 @@ public final class Guard {
   }
 
   private final String resource;
-  private final Set<String> savepoints = new HashSet<>(); // Those set before the failure.
+  private final Set<String> savepoints = new HashSet<>(); // Savepoints set before the failure.
   private final List<Statement> running = new ArrayList<>(); // Null for other calls.
   private boolean serializable;
   private boolean tolerant;
   private boolean sealed;
   private boolean fatal;
-  private int depth; // Of nested BEGINs.
-  private AbortedException failure; // The first one that has not been undone.
-  private AbortedException lastFailure; // Even if it has been undone.
+  private int depth; // The number of nested BEGINs.
+  private AbortedException failure; // The first failure that has not been undone.
+  private AbortedException lastFailure; // The last failure, even if it has been undone.
   private AbortedException lost; // The loss of the connection, even after another failure.
 
   Guard(String resource) {
@@ -58,7 +58,7 @@ public final class Guard {
     return serializable;
   }
 
-  /** From now on, an error prevents the commit only if the database has given up the work. */
+  /** From now on, an error prevents the commit only if the database has rolled back the work. */
   public synchronized void tolerateCaughtErrors() {
     tolerant = true;
   }
@@ -67,7 +67,7 @@ public final class Guard {
     return !savepoints.isEmpty();
   }
 
-  /** Null if there is none. With {@code undone}, even one that a savepoint has undone. */
+  /** The failure, or null. With {@code undone}, even one that a savepoint has undone. */
   public synchronized AbortedException failure(boolean undone) {
     return failure == null && undone ? lastFailure : failure;
   }
@@ -82,7 +82,7 @@ public final class Guard {
     }
   }
 
-  /** No rollback to a savepoint undoes it. */
+  /** Records a failure that no rollback to a savepoint undoes. */
   synchronized void recordFinal(AbortedException error) {
     record(error);
     fatal = true;

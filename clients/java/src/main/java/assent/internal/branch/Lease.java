@@ -12,7 +12,7 @@ import java.util.concurrent.atomic.AtomicReference;
 
 /** A borrowed connection. It returns to its pool when all its handles and its branch have ended. */
 public final class Lease {
-  /** In place of the count 1: the branch has the only reference, and nobody can get another. */
+  /** In place of the count 1: the branch has the only reference, and no other can be obtained. */
   private static final int HELD = -1;
 
   private final ConnectionSource source;
@@ -117,7 +117,9 @@ public final class Lease {
     lender = handle;
   }
 
-  /** Leaves the connection to its branch alone. False if the application can still reach it. */
+  /**
+   * Gives the branch exclusive use of the connection. False if the application can still reach it.
+   */
   public boolean hold() {
     if (exposed || isDiscarded()) {
       return false;

@@ -147,7 +147,7 @@ final class LocalTransaction {
     return xid != null
         ? rollBack() && !DatabaseErrors.has(Condition.COMMIT_INTERRUPTED, Phase.COMMIT, commitError)
         : DatabaseErrors.has(Condition.COMMIT_REJECTED, Phase.COMMIT, commitError)
-            && (!isPlain() || rollBack()); // Restoring autocommit would commit what is left.
+            && (!isPlain() || rollBack()); // Restoring autocommit would commit the remaining work.
   }
 
   /** Returns whether the connection is clean. */

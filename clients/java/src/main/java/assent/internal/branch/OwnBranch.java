@@ -26,13 +26,13 @@ import java.util.function.Consumer;
 public final class OwnBranch {
   private enum State {
     TAKEN, // The connection is reserved, and no branch is begun on it.
-    WORKING, // The work may be given up at will.
-    PREPARED, // PREPARE was sent, and may have had its effect.
+    WORKING, // The work can be abandoned at any time.
+    PREPARED, // PREPARE was sent, and may have taken effect.
     ENDING, // The statement that ends it may have been sent.
     OVER // The connection is released.
   }
 
-  /** What became of the application's attempt to finish a prepared branch. */
+  /** The result of the application's attempt to finish a prepared branch. */
   public enum Finish { NOT_TRIED, COMMITTED, LEFT_TO_AGENT, BRANCH_MISSING }
 
   /** A call of the driver; it receives the SQL to send. */
@@ -369,7 +369,7 @@ public final class OwnBranch {
     }
   }
 
-  /** Gives the work up, unless it may be prepared. */
+  /** Abandons the work, unless it may be prepared. */
   public void abandon() {
     starting.lock();
     try {
@@ -396,7 +396,10 @@ public final class OwnBranch {
     }
   }
 
-  /** Whether the work failed because the server is read-only. If so, the failure then says so. */
+  /**
+   * Whether the work failed because the server is read-only. If so, the failure is updated to
+   * report that.
+   */
   private boolean wasDemoted() {
     AbortedException failure = guard.failure(true);
     BranchCause cause = failure == null ? null : failure.abort().branchCause();

@@ -149,7 +149,7 @@ public final class ParkedSession {
         || !texts.stream().allMatch(text -> Screening.onlyReads(text, driver.usesXa()));
   }
 
-  /** Readies the session for the next call. Returns whether this one is known to have written. */
+  /** Resets the session for the next call. Returns whether this one is known to have written. */
   public boolean endCall() throws SQLException {
     boolean written = settings != null && settings.restore();
     flush();

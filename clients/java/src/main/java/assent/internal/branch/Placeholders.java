@@ -12,7 +12,7 @@ final class Placeholders {
 
   private Placeholders() {}
 
-  /** Fails unless they complete the reply's statements. */
+  /** Fails unless the values complete the reply's statements. */
   static List<String> valuesOf(RegisteredBranch reply) {
     if (!reply.getTemplateId().isEmpty()
         && (!reply.hasStatements() || reply.getValuesCount() != VALUES)) {

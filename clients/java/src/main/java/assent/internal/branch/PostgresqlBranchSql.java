@@ -237,7 +237,7 @@ final class PostgresqlBranchSql extends BranchSql {
     marked = false;
     BranchCause cause = causeOf(Phase.PREPARE, error);
     if (prepareSent) {
-      abandon(); // Frees the session of a failed transaction; it leaves alone what is prepared.
+      abandon(); // Frees the session of a failed transaction; prepared work is unaffected.
     }
     return cause;
   }
@@ -252,7 +252,7 @@ final class PostgresqlBranchSql extends BranchSql {
       escaped = wasEnded(attempt(steps.getMarkerCheck()));
     }
     seenOpen = false;
-    marked = false; // A second call must not take this rollback for the application's.
+    marked = false; // A second call must not mistake this rollback for the application's.
     return lease.driver().isIdle()
         || attempt(String.join("; ", statements.getAbandonList())) == null;
   }

@@ -8,8 +8,8 @@ import java.util.stream.Stream;
 import javax.sql.DataSource;
 
 /**
- * Tells where a data source sends the calling thread. One that routes by tenant may change its
- * target inside a transaction, whose shared connection would then reach the wrong tenant.
+ * Determines where a data source routes the calling thread. One that routes by tenant may change
+ * its target inside a transaction, whose shared connection would then reach the wrong tenant.
  */
 final class Routing {
   private static final String SPRING_ROUTER =
@@ -36,7 +36,7 @@ final class Routing {
     }
   }
 
-  /** Whether a new connection would come from where that of the lease did. */
+  /** Whether a new connection would come from the same pool as the lease's. */
   boolean stillLeadsTo(Lease lease) throws SQLException {
     Object pool = currentPool();
     if (pool != lease.route()) {

@@ -9,8 +9,8 @@ import java.time.Duration;
 import java.util.UUID;
 
 /**
- * What is remembered about a database session from one transaction to the next, including its
- * right to vote (docs/internals/protocols.md 5.1). One branch uses it at a time.
+ * The state of a database session that is kept between transactions, including its right to vote
+ * (docs/internals/protocols.md 5.1). One branch uses it at a time.
  */
 final class Session {
   /** A pool that resets its connections removes the mark each time, so marking them is wasted. */

@@ -144,7 +144,7 @@ final class XaBranchSql extends BranchSql {
     escaped = DatabaseErrors.has(Condition.BRANCH_LEFT, Phase.STATEMENT,
         attempt(statements.getAbandon(0)));
     Exception demotion = attempt(statements.getCheckPrimary());
-    // Whatever has removed the mark unseen would abort every transaction.
+    // An undetected removal of the mark would otherwise abort every transaction.
     session.loseMark(demotion == null);
     session.reset();
     return demotion == null ? BranchCause.CONNECTION_LOST : causeOf(Phase.PREPARE, demotion);

@@ -67,7 +67,7 @@ public final class DatabaseErrors {
     return sqlErrors(error).anyMatch(one -> state.equals(one.getSQLState()));
   }
 
-  /** The drivers give each database error a code. One without one has another source. */
+  /** The drivers give each database error a code. An error without a code has another source. */
   private static Stream<SQLException> sqlErrors(Throwable error) {
     return Causes.of(error).filter(SQLException.class::isInstance).map(SQLException.class::cast)
         .filter(one -> !code(one).isEmpty());

@@ -23,7 +23,7 @@ public final class Pools {
     return PLAIN.contains(pool.getClass().getName());
   }
 
-  /** Tells whether a request waits for a connection to be returned. Null for an unknown pool. */
+  /** Reports whether a request waits for a connection to be returned. Null for an unknown pool. */
   public static BooleanSupplier exhaustion(DataSource pool) {
     try {
       return Hikari.exhaustion(pool);
@@ -32,7 +32,7 @@ public final class Pools {
     }
   }
 
-  /** A class of its own, because the application may not have HikariCP. */
+  /** A separate class, because the application may not have HikariCP. */
   private static final class Hikari {
     static BooleanSupplier exhaustion(DataSource pool) {
       if (!(pool instanceof HikariDataSource hikari)) {

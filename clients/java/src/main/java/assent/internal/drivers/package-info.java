@@ -1,2 +1,2 @@
-/** What is specific to JDBC drivers: their extensions and their errors. */
+/** Driver-specific code: the extensions and errors of JDBC drivers. */
 package assent.internal.drivers;

@@ -28,7 +28,9 @@ public final class JoinHooks {
     threads = Executors.newCachedThreadPool(factory);
   }
 
-  /** The hook receives a status of TransactionSynchronization. Those of one join run in order. */
+  /**
+   * The hook receives a status of TransactionSynchronization. The hooks of one join run in order.
+   */
   public void afterOutcome(JoinUnit join, IntConsumer hook) {
     CompletableFuture<Integer> added = lastHooks.compute(join.hookQueue(), (same, last) ->
         (last != null ? last

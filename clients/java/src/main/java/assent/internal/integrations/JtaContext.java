@@ -9,7 +9,7 @@ import org.springframework.context.SmartLifecycle;
 import org.springframework.transaction.jta.JtaTransactionManager;
 
 /**
- * Corrects or refuses what would silently go wrong in a Spring application whose
+ * Corrects or refuses setups that would fail silently in a Spring application whose
  * JtaTransactionManager uses Assent. It leaves other applications unchanged.
  */
 final class JtaContext implements SmartLifecycle {

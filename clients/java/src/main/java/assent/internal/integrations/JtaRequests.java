@@ -7,8 +7,8 @@ import assent.internal.values.Safeguards;
 
 /**
  * Keeps JTA out of the requests that the servlet filter has joined. A framework that finds a JTA
- * transaction neither begins nor ends its own, and JTA tells the manager nothing about that. So no
- * savepoint can take its place, and a persistence context is flushed at the end of the request.
+ * transaction neither begins nor ends its own, and JTA does not notify the manager. So no savepoint
+ * can replace it, and a persistence context is flushed at the end of the request.
  */
 public final class JtaRequests {
   private JtaRequests() {}

@@ -14,8 +14,8 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 
 /**
  * If the primary DataSource bean is the pool inside an AssentDataSource, code that asks for no
- * particular one bypasses the transaction. While a thread is in a transaction, this guard takes the
- * place of the pool's thread-bound connection, for which Spring looks before it asks the pool.
+ * particular one bypasses the transaction. While a thread is in a transaction, this guard replaces
+ * the pool's thread-bound connection, for which Spring looks before it asks the pool.
  */
 final class PrimaryPoolGuard implements Unit.Listener {
   private static final class Refusal extends ConnectionHolder {

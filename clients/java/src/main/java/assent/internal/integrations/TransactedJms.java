@@ -6,8 +6,8 @@ import org.springframework.beans.PropertyAccessorFactory;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 
 /**
- * Makes true the default of spring.jms.listener.session.transacted. Beside a JTA manager, Boot
- * expects the sessions to enlist. Assent enlists none, so a rollback would lose the message.
+ * Makes spring.jms.listener.session.transacted default to true. With a JTA manager, Boot expects
+ * the sessions to enlist. Assent enlists none, so a rollback would lose the message.
  */
 final class TransactedJms implements BeanPostProcessor {
   private static final String TRANSACTED = "listener.session.transacted";

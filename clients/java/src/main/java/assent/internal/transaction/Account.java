@@ -14,8 +14,8 @@ import java.util.UUID;
 import java.util.function.Supplier;
 
 /**
- * What a caller has seen of its collected calls (docs/internals/resumed-joins.md). It sends
- * nothing, and any thread may use it.
+ * A caller's record of its collected calls (docs/internals/resumed-joins.md). It sends nothing, and
+ * any thread may use it.
  */
 public final class Account {
   /** The leader's limit. A missing entry can only abort the transaction. */
@@ -24,7 +24,7 @@ public final class Account {
   private enum Fate { RUNNING, KEPT, UNDONE, UNANSWERED }
 
   /**
-   * What a retry has in common with the first attempt.
+   * The attributes that a retry shares with the first attempt.
    *
    * @param key the idempotency key, or empty
    * @param body supplies a digest of the body when the call ends, or null if none was sent
@@ -173,7 +173,7 @@ public final class Account {
     return entries.stream().anyMatch(Entry::hasEffects);
   }
 
-  /** Why the work must not count, if a failure has been ignored. */
+  /** Why the work must not commit, if a failure has been ignored. */
   synchronized Optional<String> ignoredFailure() {
     return entries.stream().filter(entry -> entry.fate != Fate.KEPT && !entry.acknowledged)
         .findFirst().map(entry -> "the call " + entry

@@ -36,7 +36,9 @@ final class CallSessions implements Connections {
   private final SharedSavepoint whole;
   /** Held during a statement, so that no other thread moves its savepoints. */
   private final ReentrantLock lock = new ReentrantLock();
-  /** The borrowed connections, each with the last failure that is not this call's, or is noted. */
+  /**
+   * The borrowed connections, each with the last failure that is not this call's, or is recorded.
+   */
   private final Map<OwnBranch, Optional<AbortedException>> borrowed = new ConcurrentHashMap<>();
   private final Queue<AutoCloseable> handles = new ConcurrentLinkedQueue<>();
   private SharedSavepoint inner; // Null outside the application's own transaction.
@@ -213,7 +215,7 @@ final class CallSessions implements Connections {
         .filter(Objects::nonNull).findFirst().orElse(null);
   }
 
-  /** Null unless the call has met an error after which its caller should retry. */
+  /** Null unless the call has encountered an error after which its caller should retry. */
   AbortedException transientFailure() {
     borrowed.keySet().forEach(this::noteTransientFailure);
     return transientFailure;
@@ -273,7 +275,7 @@ final class CallSessions implements Connections {
     }
   }
 
-  /** After {@link #end}, on any thread: readies the sessions for the next call, and lets it in. */
+  /** After {@link #end}, on any thread: resets the sessions for the next call, and admits it. */
   void endTurn() {
     lock.lock();
     try {

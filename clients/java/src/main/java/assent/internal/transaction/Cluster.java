@@ -83,7 +83,7 @@ public final class Cluster implements AutoCloseable {
     shared.wrappedPools.add(pool);
   }
 
-  /** Joins name these resources, by which the leader tells services apart. */
+  /** Joins name these resources, by which the leader distinguishes services. */
   public void noteResource(String resource) {
     shared.resources.add(resource);
   }
@@ -115,7 +115,7 @@ public final class Cluster implements AutoCloseable {
     parkingsStop.run();
   }
 
-  /** Before the pools close: gives back the sessions of finished joins, and holds no others. */
+  /** Before the pools close: releases the sessions of finished joins, and holds no others. */
   public void stopHolding() {
     heldJoins.stop(HeldJoins.CLOSE_WAIT);
   }

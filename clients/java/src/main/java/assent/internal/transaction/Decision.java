@@ -20,8 +20,8 @@ final class Decision {
   private static final int PAUSE_MS = 50;
 
   /**
-   * Completes on a thread that may block: with the outcome, with UNKNOWN when the time is up, or
-   * with a CallFailure. Completing it from outside ends the wait.
+   * Completes on a thread that may block: with the outcome, with UNKNOWN after the timeout, or with
+   * a CallFailure. Completing it from outside ends the wait.
    */
   final CompletableFuture<AwaitJoinReply> reply = new CompletableFuture<>();
   private final Shared shared;
@@ -75,7 +75,7 @@ final class Decision {
     }
   }
 
-  /** Tells the leader that the agents must finish these branches. */
+  /** Reports to the leader that the agents must finish these branches. */
   void reportReleased(String joinId, List<String> gids, Duration retryFor) throws CallFailure {
     send(request().setJoinId(joinId).addAllReleased(gids), retryFor);
   }

@@ -2,7 +2,7 @@ package assent.internal.transaction;
 
 /** Work that a framework commits or rolls back: a unit, or a transaction inside a call. */
 public interface Demarcated {
-  /** Throws unless the work counts. */
+  /** Throws unless the work is committed or kept for the caller's commit. */
   void finish();
 
   /** The error may be null. */

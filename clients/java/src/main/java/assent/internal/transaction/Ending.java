@@ -52,7 +52,10 @@ final class Ending {
     localCommit = state;
   }
 
-  /** Lets the called services prepare beside this process. If it is lost, Commit does that. */
+  /**
+   * Lets the called services prepare concurrently with this process. If it is lost, Commit does
+   * that.
+   */
   void seal() {
     if (begun.getChecksAccounts() && account.hasReceipts()) {
       shared.coordinators.start(Verb.COMMIT, Routes.groupOf(gtrid()),

@@ -25,9 +25,11 @@ public final class Enlistments {
   private final UnitState state;
   private final Background background;
   private final List<OwnBranch> branches = new CopyOnWriteArrayList<>();
-  /** Those that a join may finish after its end. The application has not passed them in. */
+  /**
+   * The connections that a join may finish after its end. The application has not passed them in.
+   */
   private final List<OwnBranch> lent = new CopyOnWriteArrayList<>();
-  /** Those that a {@link HeldJoin} releases. */
+  /** The connections that a {@link HeldJoin} releases. */
   private volatile List<OwnBranch> handedOver = List.of();
   /** Held while a connection is taken or registered, which includes the deferred Begin. */
   final ReentrantLock lock = new ReentrantLock();
@@ -45,7 +47,7 @@ public final class Enlistments {
     refusal = message;
   }
 
-  /** The supplier is asked on the thread that obtains a connection, or first uses an older one. */
+  /** The supplier is called on the thread that obtains a connection, or first uses an older one. */
   public void setModes(Supplier<Modes> supplier) {
     modes = supplier;
   }
@@ -197,7 +199,7 @@ public final class Enlistments {
     return branches.stream().map(OwnBranch::ticket).filter(Objects::nonNull).toList();
   }
 
-  /** Null if there is none. With {@code undone}, even one that a savepoint has undone. */
+  /** The failure, or null. With {@code undone}, even one that a savepoint has undone. */
   AbortedException failure(boolean undone) {
     for (OwnBranch branch : branches) {
       AbortedException failure = branch.guard().failure(false);
@@ -222,7 +224,7 @@ public final class Enlistments {
 
   void abandon() {
     seal();
-    // At once, so that an unreachable database does not hold up the release of the others' locks.
+    // Concurrently, so that an unreachable database does not delay releasing the others' locks.
     background.together(branches, OwnBranch::abandon);
   }
 

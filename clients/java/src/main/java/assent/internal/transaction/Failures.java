@@ -27,7 +27,7 @@ final class Failures {
         BranchCause.PERMISSION, "", failure.getMessage()), null);
   }
 
-  /** Of a call that starts something: Begin, StartJoin, a lock or a query. */
+  /** Converts the failure of a call that starts something: Begin, StartJoin, a lock or a query. */
   static AssentException notStarted(CallFailure failure, String gtrid) {
     String message = failure.getMessage();
     return switch (failure.code()) {
@@ -40,7 +40,10 @@ final class Failures {
     };
   }
 
-  /** Of AddBranch. The errors are those of Enlist, where the agent passed a refusal on. */
+  /**
+   * Converts a failure of AddBranch. The errors are those of Enlist, where the agent passed a
+   * refusal on.
+   */
   static AssentException notAdded(CallFailure failure, String gtrid, String resource) {
     if (failure.answered()) {
       return atAgent(failure, gtrid, resource);
@@ -50,7 +53,7 @@ final class Failures {
             failure.getMessage()), failure.isTransient(), null);
   }
 
-  /** Of a call to an agent. The transaction will not be committed. */
+  /** Converts the failure of a call to an agent. The transaction will not be committed. */
   static AssentException atAgent(CallFailure failure, String gtrid, String resource) {
     if (failure.denied()) {
       return deniedWork(failure, gtrid, resource);

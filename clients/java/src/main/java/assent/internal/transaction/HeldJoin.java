@@ -25,7 +25,7 @@ final class HeldJoin {
   /** If the release is lost, the agents wait for the grace period. */
   private static final Duration RELEASE_TIMEOUT = Duration.ofSeconds(1);
 
-  /** Completes when the sessions are given back: with null if the outcome was not known. */
+  /** Completes when the sessions are released: with null if the outcome was not known. */
   final CompletableFuture<Result> ended = new CompletableFuture<>();
   private final Shared shared;
   private final UnitState join;
@@ -36,7 +36,7 @@ final class HeldJoin {
   private final Deadline expires;
   private final Decision decision;
 
-  /** {@code unreserve} runs once, after the sessions are given back. */
+  /** {@code unreserve} runs once, after the sessions are released. */
   HeldJoin(Shared shared, UnitState join, String joinId, List<OwnBranch> branches,
       Duration timeout, Runnable unreserve) {
     this.joinId = joinId;
@@ -105,7 +105,7 @@ final class HeldJoin {
     }
   }
 
-  /** A commit that has failed may have had its effect, so its branch is not named as released. */
+  /** A commit that has failed may have taken effect, so its branch is not named as released. */
   private Result confirm(Result decided) {
     shared.reports.report(join.gtrid, gids(OwnBranch.Finish.COMMITTED));
     return Confirmation.verdict(shared, decided, gids(OwnBranch.Finish.BRANCH_MISSING));

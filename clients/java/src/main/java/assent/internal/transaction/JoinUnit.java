@@ -126,7 +126,10 @@ public class JoinUnit extends Unit {
     }
   }
 
-  /** Not an abort unless the coordinator says so: an earlier join with the key may have counted. */
+  /**
+   * Not an abort unless the coordinator reports one: an earlier join with the key may have
+   * succeeded.
+   */
   private AssentException tooLate(String message) {
     try {
       Result known = Replies.of(state.gtrid, shared.coordinators.get(Verb.GET, state.gtrid,
@@ -209,7 +212,7 @@ public class JoinUnit extends Unit {
     held = kept.isEmpty() ? null : heldJoins.hold(state, joinId, kept);
   }
 
-  /** Throws unless the join counts. */
+  /** Throws unless the join has succeeded. */
   private void finishJoin(FinishJoinRequest.Builder request) {
     boolean dropped = stored.size() > RESULT_BYTES_MAX;
     boolean effects = true;

@@ -74,7 +74,7 @@ public final class Joins {
     parkings.remove(gtrid, parking);
   }
 
-  /** Those that can't prepare early get a short time for their callers to commit. */
+  /** Parkings that can't prepare early get a short time for their callers to commit. */
   private void stop() {
     List<Parking> all;
     synchronized (this) {

@@ -29,8 +29,8 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * A named lock outside a transaction. Each has a lease of its own, so that other locks can't keep
- * alive one whose release has failed.
+ * A named lock outside a transaction. Each has its own lease, so that other locks can't keep alive
+ * one whose release has failed.
  */
 final class LeasedLock implements NamedLock {
   private final Shared shared;

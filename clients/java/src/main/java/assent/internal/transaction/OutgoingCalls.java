@@ -17,7 +17,7 @@ import java.util.concurrent.locks.ReentrantLock;
 
 /** The calls to other services that are made for a unit, on any thread. */
 public final class OutgoingCalls {
-  /** The work elsewhere that preceded a savepoint. */
+  /** The remote work that preceded a savepoint. */
   public record Mark(Account.Position calls, int remoteWork, int looseContexts, int uncollected) {}
 
   final Account account = new Account();
@@ -25,7 +25,9 @@ public final class OutgoingCalls {
   private final UnitState state;
   private final Runnable ensureBegun;
   private final Safeguards safeguards;
-  /** Of the savepoints that the application has set on connections, by resource and name. */
+  /**
+   * The marks of the savepoints that the application has set on connections, by resource and name.
+   */
   private final Map<List<String>, Mark> marks = new ConcurrentHashMap<>();
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition changed = lock.newCondition();
@@ -56,7 +58,9 @@ public final class OutgoingCalls {
     return safeguards.areOn();
   }
 
-  /** The context for one call, after which {@link #end} is due. Empty if the unit is ending. */
+  /**
+   * The context for one call, after which {@link #end} must be called. Empty if the unit is ending.
+   */
   public Optional<String> begin() {
     lock.lock();
     try {
@@ -85,7 +89,7 @@ public final class OutgoingCalls {
     }
   }
 
-  /** Enters one request in the account. */
+  /** Records one request in the account. */
   public Account.Entry collect(Account.Request request) {
     return account.begin(request);
   }
@@ -193,7 +197,7 @@ public final class OutgoingCalls {
     lock.unlock();
   }
 
-  /** A service would refuse a call that arrives after the commit, and nobody might notice. */
+  /** A service would refuse a call that arrives after the commit, possibly unnoticed. */
   void closeForCommit() {
     close();
     if (state.cannotCommit()) {

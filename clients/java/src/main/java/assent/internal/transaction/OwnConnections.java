@@ -10,7 +10,7 @@ import java.sql.Statement;
 import java.util.List;
 import java.util.function.BiConsumer;
 
-/** The connections of a unit that has its sessions to itself. */
+/** The connections of a unit that does not share its sessions. */
 record OwnConnections(Enlistments own, OutgoingCalls calls, PendingMessages messages,
     Safeguards safeguards, BiConsumer<OwnBranch, String> begin,
     BiConsumer<OwnBranch, List<String>> observer) implements Connections {

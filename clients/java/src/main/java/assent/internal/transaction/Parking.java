@@ -55,8 +55,8 @@ class Parking extends JoinUnit {
   }
 
   /**
-   * Runs the last steps of a successful call beside its reply, and beside each other. The call has
-   * the turn. If a step fails before the order to prepare, the sessions are rolled back.
+   * Runs the last steps of a successful call concurrently with its reply and with each other. The
+   * call has the turn. If a step fails before the order to prepare, the sessions are rolled back.
    */
   final void afterReply(Runnable endTurn, Runnable finishJoin) {
     calls.enterAgain();

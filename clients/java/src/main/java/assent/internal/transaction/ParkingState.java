@@ -11,7 +11,7 @@ import java.util.function.Supplier;
 final class ParkingState {
   enum Turn { TAKEN, TIMED_OUT, CLOSED }
 
-  /** What the holder must do after a call has left. */
+  /** The holder's next action after a call has left. */
   enum Next { NOTHING, AWAIT_ORDER, FORGET }
 
   /** BUSY: another call is using the sessions. Only the first closing may end them. */

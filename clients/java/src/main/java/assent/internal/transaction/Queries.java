@@ -21,7 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 
-/** Questions to the coordinators. */
+/** Queries to the coordinators. */
 public final class Queries {
   private Queries() {}
 

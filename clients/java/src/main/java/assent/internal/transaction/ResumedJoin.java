@@ -20,7 +20,7 @@ public class ResumedJoin extends JoinUnit {
   private final String process;
   private final CallSessions sessions;
   private volatile boolean hasHooks;
-  /** Its own thread ends it, in contrast to its timeout. */
+  /** Its own thread ends it, as opposed to its timeout. */
   private volatile boolean endedByOwner;
   /** Only the application's error ends it. */
   private volatile boolean mayBeUndone;
@@ -28,7 +28,7 @@ public class ResumedJoin extends JoinUnit {
   /** Its receipt does not depend on the reply to FinishJoin. */
   private boolean repliesEarly;
 
-  /** The call has entered the parking. A process is a server of its own. */
+  /** The call has entered the parking. A process is a separate server. */
   ResumedJoin(Cluster cluster, Invitation invitation, Parking parking, String process) {
     super(cluster, invitation);
     this.parking = parking;
@@ -50,7 +50,9 @@ public class ResumedJoin extends JoinUnit {
     hasHooks = true;
   }
 
-  /** Throws the transient error that the call has met, even if its handler has caught that. */
+  /**
+   * Throws the transient error that the call has encountered, even if its handler has caught that.
+   */
   public void throwIfDatabaseFailed() {
     AbortedException failure = sessions.transientFailure();
     if (failure != null) {

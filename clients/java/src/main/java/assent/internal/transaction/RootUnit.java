@@ -169,7 +169,7 @@ public class RootUnit extends Unit {
         Unit::beginRegistered);
   }
 
-  /** The leader would take a caller's unused branch for a session that its service can't see. */
+  /** The leader would mistake a caller's unused branch for a session that its service can't see. */
   private boolean isRegisteredByBegin(OwnBranch branch) {
     return branch.isLocal() ? !branch.isKeptReadOnly()
         : branch.isWaiting() && !(isLocalFirst()

@@ -40,7 +40,7 @@ public final class SnapshotUnit extends RootUnit {
     try {
       super.complete();
     } catch (AbortedException | OutcomeUnknownException e) {
-      // Commit only frees the sessions: a read that has returned is valid whatever the outcome.
+      // Commit only frees the sessions: a read that has returned is valid for any outcome.
       Background.LOG.log(System.Logger.Level.DEBUG, "a snapshot was not closed", e);
     }
   }

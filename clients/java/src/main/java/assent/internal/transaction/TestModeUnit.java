@@ -15,7 +15,7 @@ public final class TestModeUnit extends RootUnit {
     super(cluster, options, List.of());
   }
 
-  /** Work that has a transaction of its own in production is about to run in this one. */
+  /** Work that has its own transaction in production is about to run in this one. */
   void standInForAnother() {
     standsIn = true;
   }

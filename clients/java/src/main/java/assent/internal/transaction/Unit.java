@@ -27,11 +27,11 @@ import javax.sql.DataSource;
 
 /**
  * A unit of work in one process: a transaction that it began, or a join. This class decides whether
- * the work is complete enough to count; the subclasses talk to the coordinator. Several threads may
+ * the work is complete enough to commit; the subclasses call the coordinator. Several threads may
  * work in a unit, and one ends it.
  */
 public abstract class Unit implements Admission.Activity, Demarcated {
-  /** Is told when the calling thread's association with a unit of one client changes. */
+  /** Is notified when the calling thread's association with a unit of one client changes. */
   public interface Listener {
     void entered(Unit unit);
 
@@ -109,7 +109,7 @@ public abstract class Unit implements Admission.Activity, Demarcated {
   /** Obtains the gtrid, if that was left to the first use. */
   abstract void ensureBegun();
 
-  /** Who is to finish a branch that is about to be registered. */
+  /** The finisher of a branch that is about to be registered. */
   abstract Finisher finisherOf(OwnBranch branch);
 
   /** Empty unless it is a join. */
@@ -130,7 +130,7 @@ public abstract class Unit implements Admission.Activity, Demarcated {
     own.prepare();
   }
 
-  /** Ends a unit whose work is prepared. Throws unless the work counts. */
+  /** Ends a unit whose work is prepared. Throws unless it succeeds. */
   abstract void complete();
 
   /** Ends a unit that has failed. */
@@ -263,7 +263,7 @@ public abstract class Unit implements Admission.Activity, Demarcated {
     return endedBy.get() == Thread.currentThread();
   }
 
-  /** Commits the transaction, or finishes the join. Throws unless the work counts. */
+  /** Commits the transaction, or finishes the join. Throws unless that succeeds. */
   @Override
   public final void finish() {
     claimEnd();
@@ -304,7 +304,7 @@ public abstract class Unit implements Admission.Activity, Demarcated {
     stop(state.timedOut());
   }
 
-  /** Likewise, when its client closes. */
+  /** Like {@link #expire}, when its client closes. */
   final void stopForClose() {
     stop(new AbortedException(state.gtrid,
         new Abort(AbortCause.CLIENT_ROLLBACK, "its AssentClient was closed"), null));
@@ -357,7 +357,7 @@ public abstract class Unit implements Admission.Activity, Demarcated {
     }
   }
 
-  /** Runs a way of ending the unit to its end, whatever interrupts the thread. */
+  /** Runs an action that ends the unit to completion, even if the thread is interrupted. */
   private void end(Runnable way) {
     ending.lock();
     boolean interrupted = Thread.interrupted();
@@ -455,7 +455,7 @@ public abstract class Unit implements Admission.Activity, Demarcated {
         || result.abort().cause() == AbortCause.SELF_DEADLOCK);
   }
 
-  /** Stores the result of a rollback, with the local cause if the coordinator knows no better. */
+  /** Stores the result of a rollback, with the local cause if the coordinator has no better one. */
   final void noteRollback(Result reply) {
     result = reply;
     AbortedException cause = abortCause();

@@ -7,7 +7,7 @@ import java.util.Set;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
-/** The rules that turn a coordinator's replies into what the application is told. */
+/** The rules that turn a coordinator's replies into the application's result or exception. */
 final class Verdict {
   /** Polls the status until it satisfies the condition. Empty after a timeout. */
   interface Inquiry {
@@ -16,7 +16,7 @@ final class Verdict {
 
   private Verdict() {}
 
-  /** Only its agent can tell how a prepared branch has ended that this process found missing. */
+  /** If this process finds a prepared branch missing, only its agent knows how it has ended. */
   static Result await(Result decided, Set<String> missing, Inquiry inquiry) {
     if (missing.isEmpty() || !decided.committed() || decided.applied() || decided.heuristic()) {
       return decided;

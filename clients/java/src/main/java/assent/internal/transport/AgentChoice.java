@@ -24,7 +24,8 @@ final class AgentChoice {
         return NONE;
       }
       Code code = failure.code();
-      // UNAVAILABLE without a reason is none: a stopping agent returns it for running work too.
+      // UNAVAILABLE without a reason is no refusal: a stopping agent returns it for running work
+      // too.
       return switch (failure.detail().getReason()) {
         case REASON_UNKNOWN_RESOURCE -> UNKNOWN_RESOURCE;
         case REASON_BRANCH_LOST -> NOT_HOLDER;

@@ -78,7 +78,7 @@ final class AgentDirectory {
       failure = null;
     } catch (CallFailure e) {
       if (Thread.interrupted()) {
-        throw new InterruptedException(); // That is no result for other threads.
+        throw new InterruptedException(); // This is not a result for other threads.
       }
       failure = e;
     } finally {

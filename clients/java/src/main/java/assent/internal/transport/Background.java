@@ -46,7 +46,9 @@ public final class Background implements AutoCloseable {
     });
   }
 
-  /** Applies a step to all items at once. Returns or throws only after every step has ended. */
+  /**
+   * Applies a step to all items concurrently. Returns or throws only after every step has ended.
+   */
   public <T> void together(List<T> items, Consumer<T> step) {
     List<CompletableFuture<Void>> steps = new ArrayList<>();
     for (int i = items.size() - 1; i >= 0; i--) {

@@ -142,7 +142,7 @@ public final class CallFailure extends Exception {
   public boolean isTransient() {
     return switch (code) {
       case UNAVAILABLE, RESOURCE_EXHAUSTED, DEADLINE_EXCEEDED, CANCELLED -> true;
-      case INTERNAL, UNKNOWN -> !answered(); // grpc-java reports some broken connections so.
+      case INTERNAL, UNKNOWN -> !answered(); // grpc-java's codes for some broken connections.
       default -> false;
     };
   }

@@ -202,7 +202,7 @@ public final class Coordinators implements AutoCloseable {
           failure = e;
           address = afterFailure(address, e, tried);
         }
-        // Another node is asked at once. When all have been asked, time must pass.
+        // The next node is tried immediately. After all have been tried, it backs off.
         if (tried.contains(address)) {
           tried.clear();
           if (!backoff.pause(failure.retryDelay(), giveUp, verb.interruptible())) {

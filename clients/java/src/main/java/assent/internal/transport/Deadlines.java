@@ -18,7 +18,7 @@ public final class Deadlines {
     return Duration.ofNanos(Math.max(deadline.timeRemaining(NANOSECONDS), 0));
   }
 
-  /** Rounds up, because the API gives 0 a meaning of its own. */
+  /** Rounds up, because the API gives 0 a special meaning. */
   public static int millis(Duration duration) {
     return Math.toIntExact(duration.plusNanos(999_999).toMillis());
   }

@@ -4,7 +4,9 @@ import io.grpc.Deadline;
 import io.grpc.Status;
 import java.time.Duration;
 
-/** Remembers whether one coordinator implements AddBranch and AwaitJoin, which came together. */
+/**
+ * Remembers whether one coordinator implements AddBranch and AwaitJoin, which were added together.
+ */
 final class HeldJoinSupport {
   /** A coordinator can be upgraded without a failed call. */
   private static final Duration REFUSAL_KEPT = Duration.ofSeconds(10);

@@ -89,7 +89,7 @@ record PemSet(File authorities, File certificate, File key) {
     }
   }
 
-  /** Throws if the files look as they do in the middle of a replacement. */
+  /** Throws if the files appear to be partly replaced. */
   void checkConsistent() {
     authorities.checkComplete();
     if (certificate != null) {

@@ -12,14 +12,14 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
 /**
- * Reports finished branches and unused transactions. A report travels with the next Commit to its
+ * Reports finished branches and unused transactions. A report is sent with the next Commit to its
  * group, or is sent in the background if none follows.
  */
 public final class Reports {
   /** A report waits for one to two intervals, well within finish_grace (2 s). */
   public static final Duration INTERVAL = Duration.ofMillis(125);
   private static final Duration TIMEOUT = Duration.ofSeconds(1);
-  /** Outlasts an election: only a report tells a new leader the outcome of a one-phase commit. */
+  /** Longer than an election: a new leader learns a one-phase outcome only from a report. */
   private static final Duration RETRIED_FOR = Duration.ofSeconds(30);
   private static final int PER_CALL_MAX = 256;
 

@@ -22,7 +22,9 @@ public final class Environment {
 
   private Environment() {}
 
-  /** The name to blame for a value: the variable if it has that value, or else the option. */
+  /**
+   * The name to report for an invalid value: the variable if it has that value, or else the option.
+   */
   public static String source(String option, String variable, String value) {
     return value.equals(System.getenv(variable)) ? variable : option;
   }

@@ -71,7 +71,7 @@ public final class MessageEncoder {
     return text.getBytes(UTF_8);
   }
 
-  /** Outside its strings, valid JSON has neither of the two initials. */
+  /** Outside its strings, valid JSON contains neither N nor I. */
   private static boolean hasNonFiniteNumber(String text) {
     boolean inString = false;
     for (int i = 0; i < text.length(); i++) {

@@ -15,7 +15,7 @@ import java.time.OffsetDateTime;
 import java.time.format.DateTimeFormatter;
 import java.util.UUID;
 
-/** Encodes a statement for an agent. Parameters travel beside the SQL, never in it. */
+/** Encodes a statement for an agent. Parameters are sent separately from the SQL. */
 public final class Parameters {
   private static final int DIGITS_MAX = 150_000; // PostgreSQL's numeric has 147,455.
 

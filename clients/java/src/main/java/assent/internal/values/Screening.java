@@ -58,7 +58,7 @@ public final class Screening {
 
   private Screening() {}
 
-  /** A quick test for one statement that is no transaction control, in any dialect. */
+  /** A quick test for one statement that is not transaction control, in any dialect. */
   public static boolean isPlain(String sql) {
     return sql.indexOf(';') < 0 && PLAIN.matcher(sql).lookingAt();
   }
@@ -125,7 +125,7 @@ public final class Screening {
 
   private static void forEachStatement(String sql, Dialect dialect, Consumer<List<String>> action) {
     List<String> words = new ArrayList<>();
-    boolean inFunction = false; // In BEGIN ATOMIC ... END, a semicolon ends no statement.
+    boolean inFunction = false; // In BEGIN ATOMIC ... END, a semicolon does not end the statement.
     for (Lexer lexer = new Lexer(sql, dialect); lexer.next();) {
       String token = lexer.token().toUpperCase(Locale.ROOT);
       String previous = words.isEmpty() ? "" : words.getLast();

@@ -22,7 +22,7 @@ final class ReceiptTest {
   @ParameterizedTest
   @NullAndEmptySource
   @ValueSource(strings = {";", ",", "c", "c;join=", "c;join=a b", "other;join=j", "join=j;c"})
-  void anIncompleteReceiptIsNone(String header) {
+  void anIncompleteReceiptIsIgnored(String header) {
     assertEquals(Optional.empty(), Receipt.find(header, "c"));
   }
 

@@ -64,19 +64,19 @@ final class ScreeningTest {
 
   record WriteVector(String dialect, String sql, boolean mayWrite) {}
 
-  static List<WriteVector> findsWhatMayWrite() throws IOException {
+  static List<WriteVector> findsStatementsThatMayWrite() throws IOException {
     return Vectors.read("may_write.json", WriteVector[].class);
   }
 
   @ParameterizedTest
   @MethodSource
-  void findsWhatMayWrite(WriteVector vector) {
+  void findsStatementsThatMayWrite(WriteVector vector) {
     assertEquals(vector.mayWrite(),
         !Screening.onlyReads(vector.sql(), vector.dialect().equals("mysql")), vector.sql());
   }
 
   @Test
-  void whatIsNotKnownToBeAQueryIsAWrite() {
+  void anUnrecognizedStatementIsAWrite() {
     for (boolean mysql : List.of(false, true)) {
       for (String read : List.of("/* DELETE */ select 'UPDATE'", "(SELECT 1) UNION (SELECT 2);",
           "WITH a AS (SELECT replace(b, 'x', 'y') FROM t) SELECT * FROM a",
