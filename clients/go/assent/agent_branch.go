@@ -27,12 +27,12 @@ type agentBranch struct {
 	resource string
 	turn     work.Turn
 	opening  *pb.OpenRequest
-	agent    string // Its address, once the branch is open.
+	agent    string // The agent's address, once the branch is open.
 	gid      string
-	seq      uint64 // Of the last call with statements.
+	seq      uint64 // Sequence number of the last call with statements.
 	prepared bool
 	ticket   *pb.Ticket
-	options  *BranchOptions // Those of Tx.Open.
+	options  *BranchOptions // Set by Tx.Open.
 
 	savepoints own.AgentSavepoints
 	parked     callSavepoints

@@ -44,7 +44,7 @@ func (c *Client) Ask(ctx context.Context, query string, options AskOptions) (*Re
 			LimitMs: timing.ToMs(options.Timeout), Consistent: options.Consistent},
 		RetryFor: c.config.Timeouts.Begin, RetryIf: transport.Transient, ServerWait: options.Timeout}); failure != nil {
 		err := callError("", failure)
-		if failure.Code == codes.FailedPrecondition && failure.Answered { // A stuck branch prevents it.
+		if failure.Code == codes.FailedPrecondition && failure.Answered { // A stuck branch prevents the barrier.
 			err.Kind = ErrUnavailable
 		}
 		return nil, err

@@ -75,7 +75,7 @@ func (t *attempt) takeBegunAhead() (reply *pb.BeginReply) {
 		if held.GetLocalName() != "" { // It belongs to one transaction.
 			return nil
 		}
-		// The evidence is not part of the shape, because the leader judges each ticket.
+		// The evidence is not part of the shape, because the leader validates each ticket.
 		shape = fmt.Appendf(shape, " %q %q %q %t", branch.Resource, held.GetConnectionId(), held.GetMark(), held.GetPromoted())
 	}
 	t.shape = string(shape)
@@ -100,7 +100,7 @@ func (t *attempt) sendBegin(ctx context.Context, retryFor time.Duration) (*pb.Be
 		t.client.outage.Note(failure == nil || !transport.Transient(failure) || failure.Code == codes.ResourceExhausted)
 	}
 	if failure != nil {
-		if t.isSnapshot() && failure.Code == codes.FailedPrecondition { // A stuck branch prevents it.
+		if t.isSnapshot() && failure.Code == codes.FailedPrecondition { // A stuck branch prevents the commit barrier.
 			return nil, unavailable("", failure, true)
 		}
 		return nil, notBegun(failure)

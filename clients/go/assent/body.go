@@ -12,9 +12,9 @@ import (
 	"assent.example/assent.git/clients/go/internal/values"
 )
 
-// setback says why the work of a transaction or join must not count.
+// setback is the reason why the work of a transaction or join must not commit.
 type setback struct {
-	returned error // By the application's function.
+	returned error // The error of the application's function.
 	failed   error // The first failed call, or a failed step of the client.
 
 	interrupted bool // Calls were still running.

@@ -7,7 +7,7 @@ import (
 	"assent.example/assent.git/clients/go/internal/generated/dberrors"
 )
 
-// Cause says why a transaction was aborted. It is empty if that is not known.
+// Cause is the reason why a transaction was aborted. It is empty if that is not known.
 type Cause string
 
 // proto/assent/v1/common.proto describes these, as AbortCause.
@@ -27,7 +27,7 @@ const (
 	CauseSelfDeadlock     Cause = "SELF_DEADLOCK"
 )
 
-// BranchCause says why a statement or a prepare failed in a database. It is empty if none did.
+// BranchCause is the reason why a statement or a prepare failed in a database. It is empty if none did.
 type BranchCause string
 
 // proto/assent/v1/common.proto describes these.

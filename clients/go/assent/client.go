@@ -42,7 +42,7 @@ type Client struct {
 	outage        transaction.Outage
 	testKeys      testKeys
 	testOutbox    testOutbox
-	postgresql    sync.Map // Whether each resource is of that kind, as far as Tx.Publish has asked.
+	postgresql    sync.Map // Whether each resource is PostgreSQL, once Tx.Publish has checked.
 	safeguards    *values.Safeguards
 	pools         outside.Client
 	hosts         values.Hosts
@@ -116,7 +116,7 @@ func (c *Client) Close() {
 	})
 }
 
-// closeParkings gives the callers a moment to commit. The holders then prepare early, or abort.
+// closeParkings gives the callers a short time to commit. The holders then prepare early, or abort.
 func (c *Client) closeParkings() {
 	c.holders.Drain(min(c.config.Timeouts.Hold, callbackWaitMax))
 	c.stopParking()

@@ -65,5 +65,6 @@ func (c *Call) End(status int, receipt string) (err error) {
 	return err
 }
 
-// Acknowledge follows End, and says that the application has handled the call's failure. It has no effect on a success.
+// Acknowledge follows End, and declares that the application has handled the call's failure. It has no effect on a
+// success.
 func (c *Call) Acknowledge() { c.collected.Acknowledge() }

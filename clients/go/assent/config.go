@@ -78,8 +78,8 @@ type Config struct {
 type Timeouts struct {
 	// Attempt limits one attempt at a coordinator (20 s). Commit may take 10 s to prepare and 5 s to apply.
 	Attempt time.Duration
-	// These say how long each kind of call is retried while its server is unreachable or at a limit
-	// (10 s, 5 s, 30 s and 5 s).
+	// These limit how long each kind of call is retried while its server is unreachable or at a limit (10 s, 5 s, 30 s
+	// and 5 s).
 	Begin, Work, Commit, Rollback time.Duration
 	// Promote replaces Begin in a promotion (2 s). It is short, because the transaction holds a connection and locks.
 	Promote time.Duration
@@ -95,7 +95,7 @@ func LoadTLS(caFile, certFile, keyFile string) (*tls.Config, error) {
 	return transport.LoadTLS(caFile, certFile, keyFile)
 }
 
-// complete fills in the defaults, copies what the caller could change, and validates the result.
+// complete fills in the defaults, copies the values that the caller could change, and validates the result.
 func (c *Config) complete() error {
 	if err := c.readEnvironment(); err != nil {
 		return err

@@ -53,7 +53,7 @@ func (t *attempt) sendCommit(ctx context.Context, tickets []*pb.Ticket, done fun
 	return reply, failure
 }
 
-// sendSeal lets called services prepare while this process does. Commit makes up for a failure.
+// sendSeal lets called services prepare while this process does. Commit compensates for a failure.
 func (t *attempt) sendSeal() {
 	c := t.client
 	c.coordinators.Do(c.background, transport.Call{Method: "TransactionService/Commit", Reply: &pb.CommitReply{},
@@ -62,7 +62,7 @@ func (t *attempt) sendSeal() {
 		RetryIf: func(*transport.Failure) bool { return false }})
 }
 
-// sendRollback outlasts the caller's context, but then only briefly.
+// sendRollback continues briefly after the caller's context has ended.
 func (tx *Tx) sendRollback(local pb.LocalCommit, retryFor time.Duration) (*pb.RollbackReply, *transport.Failure) {
 	if tx.caller.Err() != nil {
 		retryFor = min(retryFor, abortWaitMax)

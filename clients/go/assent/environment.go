@@ -25,7 +25,7 @@ const (
 	serverNameVariable   = "ASSENT_TLS_SERVER_NAME"
 )
 
-// readEnvironment supplies what the program has omitted (docs/internals/clients.md, section 6).
+// readEnvironment supplies the settings that the program has omitted (docs/internals/clients.md, section 6).
 func (c *Config) readEnvironment() error {
 	switch value := strings.TrimSpace(os.Getenv(safeguardsVariable)); strings.ToLower(value) {
 	case "1", "true":

@@ -63,7 +63,7 @@ func (e *Error) Is(target error) bool { return target == e.Kind }
 
 func (e *Error) Unwrap() error { return e.Err }
 
-// AbortError says that no database keeps any change of the transaction.
+// AbortError reports that no database keeps any change of the transaction.
 type AbortError struct {
 	GTRID       string // Empty if no transaction was begun, or if it stayed local.
 	Cause       Cause
@@ -72,7 +72,7 @@ type AbortError struct {
 	// DatabaseCode is the SQLSTATE, or on MariaDB and MySQL "errno/SQLSTATE" or the errno. It may be empty.
 	DatabaseCode string
 	Message      string
-	// Retryable says that the cause is transient: the same work may succeed in a new transaction.
+	// Retryable reports that the cause is transient: the same work may succeed in a new transaction.
 	Retryable bool
 	// Statement is the position, from 1, of the failed statement of Client.Batch. Otherwise it is 0.
 	Statement int
@@ -102,7 +102,7 @@ func (e *AbortError) Is(target error) bool {
 // SQLState returns the SQLSTATE of the database's error, or "".
 func (e *AbortError) SQLState() string { return sqlState(e.DatabaseCode) }
 
-// OutcomeUnknownError says that the transaction may have committed. Do not repeat its work; pass GTRID to
+// OutcomeUnknownError reports that the transaction may have committed. Do not repeat its work; pass GTRID to
 // Client.Resolve, in any process.
 type OutcomeUnknownError struct {
 	GTRID   string // Empty if the reply to Client.Batch or to a local COMMIT was lost.
@@ -130,14 +130,14 @@ func outcomeExpired(gtrid string) error {
 	return &OutcomeUnknownError{GTRID: gtrid, Message: "the coordinators no longer retain it; inspect the databases"}
 }
 
-// StatementError says that a statement of Tx.TryExec failed and was undone. The transaction stays active.
+// StatementError reports that a statement of Tx.TryExec failed and was undone. The transaction stays active.
 type StatementError struct {
 	Resource     string
 	BranchCause  BranchCause
 	DatabaseCode string // As in AbortError.
 	Message      string
 
-	abort *AbortError // What it means if the transaction's function returns it.
+	abort *AbortError // The abort that results if the transaction's function returns this error.
 }
 
 func (e *StatementError) Error() string { return "assent: " + e.abort.Message }

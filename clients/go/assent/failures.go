@@ -44,7 +44,7 @@ func deniedWork(gtrid, resource string, f *transport.Failure) *AbortError {
 	return e
 }
 
-// agentError says what a failed call to an agent means for its transaction, which will not commit.
+// agentError converts a failed call to an agent into the error of its transaction, which will not commit.
 func agentError(gtrid, resource string, f *transport.Failure) error {
 	abort := &pb.Abort{Cause: pb.AbortCause_ABORT_CAUSE_BRANCH_VOTED_NO, Resource: resource, Message: f.Message}
 	switch {

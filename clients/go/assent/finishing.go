@@ -41,7 +41,7 @@ func missingGIDs(branches []*own.Branch) (gids []string) {
 	return gids
 }
 
-// awaitVerdict waits if a prepared branch was gone. Only its agent can tell whether it was committed.
+// awaitVerdict waits if a prepared branch was gone. Only its agent can determine whether it was committed.
 func (tx *Tx) awaitVerdict(ctx context.Context, status Status, missing []string) (Status, error) {
 	judged := func(s Status) bool { return s.Heuristic || len(s.without(missing).Pending) == len(s.Pending) }
 	if judged(status) {

@@ -11,7 +11,7 @@ import (
 	"google.golang.org/grpc/codes"
 )
 
-// This file has what a join does after its branches are prepared (docs/internals/held-joins.md).
+// This file has the steps of a join after its branches are prepared (docs/internals/held-joins.md).
 
 const (
 	// awaitJoinWait is the longest wait that a leader allows.
@@ -20,8 +20,8 @@ const (
 	releaseRetriedFor = time.Second
 )
 
-// holdOwn gives up all branches, to j.hold or to the agents, and returns what FinishJoin says about them. The
-// hold starts before that call, so that a missing leader can't exhaust the pools.
+// holdOwn hands all branches over to j.hold or to the agents, and returns their description for FinishJoin. The hold
+// starts before that call, so that a missing leader can't exhaust the pools.
 func (j *join) holdOwn() (tickets []*pb.Ticket, released []string) {
 	var holdable []*own.Branch
 	for _, branch := range j.own {
@@ -30,7 +30,7 @@ func (j *join) holdOwn() (tickets []*pb.Ticket, released []string) {
 			continue
 		}
 		holdable = append(holdable, branch)
-		if ticket := branch.Ticket(); ticket != nil { // The leader ignores that of a released branch.
+		if ticket := branch.Ticket(); ticket != nil { // The leader ignores the ticket of a released branch.
 			tickets = append(tickets, ticket)
 		}
 	}
@@ -88,8 +88,8 @@ func (j *join) finishHeld() (status Status, err error) {
 	return status, nil
 }
 
-// commitHeld does not release a branch whose COMMIT has failed: that may have taken effect, and the agent would
-// take the branch's absence for a loss.
+// commitHeld does not release a branch whose COMMIT has failed: that may have taken effect, and the agent would treat
+// the missing branch as lost.
 func (j *join) commitHeld(status Status, pending []*pb.PendingBranch) (Status, error) {
 	c := j.client
 	var committed, missing []string

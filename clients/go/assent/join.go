@@ -23,15 +23,15 @@ const (
 	joinMessageBytesMax = 1024
 )
 
-// Join calls f in a transaction that another process began; header is the result of its Tx.Header. All of
-// the work counts, or none. If Join returns nil, the work commits or rolls back with the caller's. If f
-// fails, the whole transaction is aborted. Join does not retry.
+// Join calls f in a transaction that another process began; header is the result of its Tx.Header. The work is atomic.
+// If Join returns nil, the work commits or rolls back with the caller's. If f fails, the whole transaction is aborted.
+// Join does not retry.
 //
 // Join returns before the caller decides. The client keeps the connections that it took from pools, and finishes
 // their branches in the background; see Config.HeldSessionsMax.
 //
-// With Config.Safeguards, all joins of a transaction share one session for each database, and take turns in it. If f
-// fails in a call that its caller collects (see ReceiptFor), only its own work is rolled back where that is possible,
+// With Config.Safeguards, all joins of a transaction share one session for each database, and use it one at a time. If
+// f fails in a call that its caller collects (see ReceiptFor), only its own work is rolled back where that is possible,
 // and the error matches ErrUndone. Neither applies if Using names a single connection.
 //
 // With IdempotencyKey, f is not called again after a join with that key has finished in the transaction.
@@ -155,7 +155,7 @@ func (j *join) register() (*pb.StartJoinReply, error) {
 	o, timeouts := j.options, j.client.config.Timeouts
 	request := &pb.StartJoinRequest{Gtrid: j.gtrid, JoinId: j.joinID, Key: o.key, Fingerprint: o.fingerprint,
 		Label: o.label, Token: j.token, Service: j.client.config.Service, CallId: o.callID}
-	if o.key != "" { // They tell services without names apart. AddBranch detects another replica.
+	if o.key != "" { // They distinguish unnamed services. AddBranch detects another replica.
 		request.Resources = own.PooledResources()
 	}
 	ctx := j.caller
@@ -182,7 +182,7 @@ func (j *join) register() (*pb.StartJoinReply, error) {
 	}
 }
 
-// notStarted is an abort only if the transaction is: an earlier attempt of this request may still count.
+// notStarted is an abort only if the transaction is: an earlier attempt of this request may still commit.
 func (j *join) notStarted(failure *transport.Failure) error {
 	e := callError(j.gtrid, failure)
 	switch {

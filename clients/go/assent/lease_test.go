@@ -10,7 +10,7 @@ import (
 )
 
 func TestLateGrantIsConfirmed(t *testing.T) {
-	late := &pb.AcquireLockReply{Token: 1, LeaseMs: 0} // Any wait outlasts this lease.
+	late := &pb.AcquireLockReply{Token: 1, LeaseMs: 0} // Any wait is longer than this lease.
 	for want, confirmation := range map[error]*pb.AcquireLockReply{
 		nil: {Token: 2, LeaseMs: 3_600_000}, ErrLockNotAvailable: {}, ErrLockLost: late,
 	} {

@@ -111,8 +111,8 @@ func Label(label string) Option {
 	}}
 }
 
-// IdempotencyKey makes the work count at most once. For Run and Batch it has at most 128 bytes, and is
-// retained for an hour after the commit. For a join it has at most 256 bytes, and lasts for the transaction.
+// IdempotencyKey makes the work commit at most once. For Run and Batch it has at most 128 bytes, and is retained for an
+// hour after the commit. For a join it has at most 256 bytes, and lasts for the transaction.
 func IdempotencyKey(key string) Option {
 	return Option{"IdempotencyKey", forRun | forJoin | forBatch, func(o *options) error {
 		if o.key = key; key == "" {
@@ -159,7 +159,7 @@ func Timeout(timeout time.Duration) Option {
 	}}
 }
 
-// RetryFor says how long Run and Batch retry after transient errors. The default is 30 s; 0 makes one attempt.
+// RetryFor sets how long Run and Batch retry after transient errors. The default is 30 s; 0 makes one attempt.
 func RetryFor(period time.Duration) Option {
 	return Option{"RetryFor", forRun | forBatch, func(o *options) error {
 		o.retryFor = period
@@ -186,9 +186,10 @@ func OnePhase(allowed bool) Option {
 	return set("OnePhase", forRun, func(o *options) { o.onePhase = allowed })
 }
 
-// LocalFirst begins the transaction as its database's own, without a coordinator or an agent. A second database,
-// a statement through an agent, a named lock, Tx.Header or Tx.GTRID promotes it to a global transaction. Until then
-// only an explicit Timeout limits it. IdempotencyKey, Serializable, ThreePhase and Resources override this option.
+// LocalFirst begins the transaction as a local transaction of its database, without a coordinator or an agent. A second
+// database, a statement through an agent, a named lock, Tx.Header or Tx.GTRID promotes it to a global transaction.
+// Until then only an explicit Timeout limits it. IdempotencyKey, Serializable, ThreePhase and Resources override this
+// option.
 func LocalFirst(enabled bool) Option {
 	return set("LocalFirst", forRun, func(o *options) { o.localFirst = enabled })
 }

@@ -44,8 +44,8 @@ func (b *agentBranch) beginCall(ctx context.Context, statement *pb.Statement) er
 	return err
 }
 
-// undoCall returns false unless the branch is as the last call has left it. The agent refuses the rollback if an
-// earlier request has not arrived, or has ended the branch.
+// undoCall returns false unless the branch is in the state in which the last call left it. The agent refuses the
+// rollback if an earlier request has not arrived, or has ended the branch.
 func (b *agentBranch) undoCall(ctx context.Context) bool {
 	if b.agent == "" || !b.parked.current {
 		return b.agent != ""

@@ -166,8 +166,8 @@ func (tx *Tx) hasEffects() bool {
 	return tx.nesting.Wrote() || tx.irreversible.Load() || tx.locking || len(tx.callbacks) > 0
 }
 
-// isReversible reports whether a rollback of its sessions undoes a failed call exactly. A misuse of the client is
-// never undone, because the caller could take it for the service's answer.
+// isReversible reports whether a rollback of its sessions undoes a failed call exactly. A misuse of the client is never
+// undone, because the caller could mistake it for the service's answer.
 func (tx *Tx) isReversible(s *setback) bool {
 	if s.interrupted || tx.irreversible.Load() {
 		return false

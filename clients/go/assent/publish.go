@@ -74,7 +74,7 @@ func (tx *Tx) publishThroughAgent(op *work.Operation, m message.Encoded) error {
 	return err
 }
 
-// noteForAgent has the consequences of a statement through an agent, for savepoints and for other sessions.
+// noteForAgent records the consequences of a statement through an agent, for savepoints and for other sessions.
 func (tx *Tx) noteForAgent(m message.Encoded) error {
 	if err := tx.nesting.CallAgent(tx.scope); err != nil {
 		return err

@@ -26,7 +26,7 @@ type testOutbox struct {
 }
 
 // Published returns the messages that the client's transactions and joins have committed, oldest first. It panics
-// without Config.TestMode, where an empty result would pass for "nothing was published".
+// without Config.TestMode, where an empty result could be mistaken for "nothing was published".
 func (c *Client) Published() []PublishedMessage {
 	if !c.config.TestMode {
 		panic("assent: Published needs Config.TestMode")

@@ -67,7 +67,7 @@ func (c *Client) Snapshot(ctx context.Context, resources []string, f func(*Tx) e
 		read, returned = true, f(tx)
 		return returned
 	})
-	if read { // The end only frees the sessions: what was read is valid whatever the outcome.
+	if read { // The end only frees the sessions: the data read is valid regardless of the outcome.
 		return returned
 	}
 	return err

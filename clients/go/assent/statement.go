@@ -31,8 +31,8 @@ func Stmt(resource, sql string, args ...any) Statement { return Statement{resour
 // exactly this many rows.
 type Expect uint64
 
-// Last, among the arguments of a statement, says that the transaction has no more work for this resource. The
-// agent prepares the branch at once, which saves a round trip at the commit.
+// Last, among the arguments of a statement, declares that the transaction has no more work for this resource. The agent
+// prepares the branch at once, which saves a round trip at the commit.
 type Last struct{}
 
 // Decimal is an exact number, such as "12.50". MariaDB and MySQL would compute with a string as a float.
@@ -67,7 +67,7 @@ func (s Statement) encode() (encoded, error) {
 	return e, nil
 }
 
-// encodeValue accepts what database/sql does. Messages omit the value, which may be confidential.
+// encodeValue accepts the same types as database/sql. Messages omit the value, which may be confidential.
 func encodeValue(arg any, query string) (*pb.Value, error) {
 	if pointer := reflect.ValueOf(arg); pointer.Kind() == reflect.Pointer && !pointer.IsNil() {
 		if _, converts := arg.(driver.Valuer); !converts {

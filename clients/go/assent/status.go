@@ -52,11 +52,11 @@ func outcomeOf(outcome pb.Outcome) Outcome {
 type Status struct {
 	GTRID   string
 	Outcome Outcome
-	// Applied says that every database has committed. Otherwise Pending lists the remaining branches.
+	// Applied reports that every database has committed. Otherwise Pending lists the remaining branches.
 	Applied bool
 	Pending []PendingBranch
 	Abort   *AbortError // Set with Aborted.
-	// Heuristic says that a database or an operator has ended a branch independently.
+	// Heuristic reports that a database or an operator has ended a branch independently.
 	Heuristic bool
 }
 
@@ -107,7 +107,7 @@ func (s Status) without(gids []string) Status {
 	return s
 }
 
-// err is the error of a call that wanted to commit.
+// err is the error of a call that requested the commit.
 func (s Status) err() error {
 	if s.Heuristic {
 		return &Error{Kind: ErrAtomicityViolated, GTRID: s.GTRID, Message: "transaction " + s.GTRID + " is " +

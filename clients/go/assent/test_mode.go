@@ -28,7 +28,7 @@ func refuseCalls() grpc.DialOption {
 // testKeys holds the results of the committed idempotency keys of the test mode.
 type testKeys struct{ results sync.Map }
 
-// testResult is what a keyed join has stored.
+// testResult is the stored result of a join with an idempotency key.
 type testResult struct {
 	result  []byte
 	receipt receipts.Receipt

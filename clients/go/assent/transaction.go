@@ -119,8 +119,8 @@ func (t *attempt) tickets() (tickets []*pb.Ticket) {
 	return tickets
 }
 
-// decide sends Commit. That outlasts the caller's context: otherwise the request might never arrive, and
-// the prepared branches would keep their locks until the deadline.
+// decide sends Commit. The call continues after the caller's context has ended: otherwise the request might never
+// arrive, and the prepared branches would keep their locks until the deadline.
 func (t *attempt) decide(tickets []*pb.Ticket) error {
 	var reply *pb.CommitReply
 	var failure *transport.Failure
@@ -157,7 +157,7 @@ func (t *attempt) decide(tickets []*pb.Ticket) error {
 	return outcomeUnknown(t.gtrid, "the context ended during the commit, which continues", t.caller.Err())
 }
 
-// conclude ends the own branches as the reply to Commit says. ctx limits only the wait for the agents.
+// conclude ends the own branches according to the reply to Commit. ctx limits only the wait for the agents.
 func (t *attempt) conclude(ctx context.Context, tickets []*pb.Ticket, reply *pb.CommitReply, failure *transport.Failure) error {
 	if failure != nil {
 		t.endReadOnly(Unknown)

@@ -54,9 +54,9 @@ type txState struct {
 	parked  *parkedCall // Nil unless it is a join in the sessions of a parking.
 
 	account        receipts.Account
-	settled        *pb.CallAccount // What the account had when the function returned.
-	checksAccounts bool            // The leader does. Set like gtrid.
-	callsByHand    atomic.Int32    // Those of BeginCall that have not ended.
+	settled        *pb.CallAccount // The account's state when the function returned.
+	checksAccounts bool            // The leader checks accounts. Set like gtrid.
+	callsByHand    atomic.Int32    // Calls of BeginCall that have not ended.
 	headerTaken    atomic.Bool     // The application has called Header.
 	irreversible   atomic.Bool     // It may have had an effect that no savepoint undoes.
 
@@ -73,7 +73,7 @@ type txState struct {
 	ctx       context.Context // For the application.
 	preparing context.Context // Ends a little after the other two.
 	cancel    func()          // Ends ctx.
-	resume    func()          // Tells the pools that the function has returned.
+	resume    func()          // Notifies the pools that the function has returned.
 	cleanups  []func()
 
 	mu        sync.Mutex
@@ -275,7 +275,7 @@ func (tx *Tx) OnCommitContext(ctx context.Context, callback func(context.Context
 	return tx.OnCommit(func() { callback(WithoutTransaction(context.WithoutCancel(ctx))) })
 }
 
-// Status returns what this process knows about the outcome, after Run has returned.
+// Status returns the outcome as known to this process, after Run has returned.
 func (tx *Tx) Status() Status {
 	tx.mu.Lock()
 	defer tx.mu.Unlock()

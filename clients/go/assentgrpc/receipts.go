@@ -14,7 +14,7 @@ import (
 	"google.golang.org/grpc/status"
 )
 
-// Acknowledge takes the error of a call or a stream, and says that the application has handled it. With
+// Acknowledge takes the error of a call or a stream, and declares that the application has handled it. With
 // Config.Safeguards, a transaction does not commit after a failed call without that. It has no effect on any other
 // error, or on nil.
 func Acknowledge(err error) {

@@ -41,7 +41,7 @@ func UnaryServerInterceptor(client *assent.Client) grpc.UnaryServerInterceptor {
 				return nil, err
 			}
 			call.options = append(call.options, assent.IdempotencyKey(call.key), assent.Fingerprint(fingerprint))
-			ctx = context.WithoutCancel(ctx) // A caller that gives up may retry, and then receives this result.
+			ctx = context.WithoutCancel(ctx) // A caller that times out may retry for this result.
 		}
 		var reply any
 		var failed error

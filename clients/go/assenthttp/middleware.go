@@ -59,7 +59,7 @@ type joiner struct {
 func (j *joiner) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	headers := r.Header.Values(assent.HeaderName)
 	switch {
-	case assent.FromContext(r.Context()) != nil, len(headers) == 0 && !j.Required: // The former: nested middleware.
+	case assent.FromContext(r.Context()) != nil, len(headers) == 0 && !j.Required: // First case: nested middleware.
 		if ctx, marked := outside.MarkRequest(r.Context()); marked {
 			r = r.WithContext(ctx)
 		}
@@ -116,7 +116,7 @@ func (j *joiner) serve(w http.ResponseWriter, r *http.Request, header string) *r
 		request.Header = j.visibleHeader(r.Header, header)
 		j.next.ServeHTTP(own, request)
 		own.WriteHeader(http.StatusOK)
-		own.response.Header.Del(assent.ReceiptHeaderName) // A reverse proxy copies that of its own call.
+		own.response.Header.Del(assent.ReceiptHeaderName) // A reverse proxy copies the receipt of its own call.
 		switch {
 		case own.overflow != nil:
 			return nil, own.overflow

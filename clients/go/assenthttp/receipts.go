@@ -18,9 +18,9 @@ import (
 	"assent.example/assent.git/clients/go/internal/branch/receipts"
 )
 
-// Acknowledge takes the results of a request through Transport, and says that the application has handled its failure.
-// With Config.Safeguards, a transaction does not commit after a failed request other than GET or HEAD without that.
-// Either result may be nil. It has no effect on a success, without safeguards, or outside a transaction.
+// Acknowledge takes the results of a request through Transport, and declares that the application has handled its
+// failure. With Config.Safeguards, a transaction does not commit after a failed request other than GET or HEAD without
+// that. Either result may be nil. It has no effect on a success, without safeguards, or outside a transaction.
 //
 // A successful response with an error, such as that of decoding its body, counts as a lost reply.
 func Acknowledge(ctx context.Context, response *http.Response, err error) {
@@ -70,7 +70,7 @@ func targetOf(u *url.URL) string { return u.Scheme + "://" + u.Host + u.RequestU
 // description describes a request to the account.
 type description struct {
 	request *http.Request
-	body    *bytes.Buffer // Set if describe has consumed the request's.
+	body    *bytes.Buffer // Set if describe has consumed the request's body.
 }
 
 func (d *description) describe() (receipts.Request, error) {

@@ -11,10 +11,10 @@ import (
 	"assent.example/assent.git/clients/go/assent"
 )
 
-// response is held back until the join has finished, and stored for retries.
+// response is buffered until the join has finished, and stored for retries.
 type response struct {
 	Status int `json:"status"`
-	// Header has only what the handler has changed; a nil value removes a field.
+	// Header has only the fields that the handler has changed; a nil value removes a field.
 	Header http.Header `json:"header"`
 	Body   []byte      `json:"body"`
 }

@@ -34,8 +34,8 @@ func New(resource string, pool *sql.DB) *DB {
 	return db
 }
 
-// watch reports starvation if the pool is full and a request has had to wait. Stats does not say whether one
-// still waits. If an earlier request is in the queue, the branch itself has to wait, which counts too.
+// watch reports starvation if the pool is full and a request has had to wait. Stats does not show whether one still
+// waits. If an earlier request is in the queue, the branch itself has to wait, which counts too.
 func watch(pool *sql.DB) (starved func() bool) {
 	waitsBefore := pool.Stats().WaitCount
 	return func() bool {

@@ -15,7 +15,7 @@ type cursor interface {
 type buffer struct {
 	sets    []resultSet // The first is the current one.
 	current []any
-	err     error // Of Scan, after the last row.
+	err     error // The error of Scan, after the last row.
 }
 
 type resultSet struct {
@@ -23,7 +23,7 @@ type resultSet struct {
 	rows    [][]any
 }
 
-// newBuffer stops at an error. Closing the source returns that of the database.
+// newBuffer stops at an error. Closing the source returns the database's error.
 func newBuffer(source cursor) *buffer {
 	b := &buffer{}
 	for more := true; more; more = source.NextResultSet() {

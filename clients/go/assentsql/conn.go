@@ -17,7 +17,7 @@ import (
 // transaction of that call's context or to a connection of the pool, until database/sql puts it back.
 type conn struct {
 	*connector
-	dialects []sqltext.Dialect // Those that the server may have.
+	dialects []sqltext.Dialect // The dialects that the server may use.
 
 	session  session   // Nil while it is not bound.
 	host     own.Host  // The transaction of session, if any.

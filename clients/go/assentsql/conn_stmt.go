@@ -58,7 +58,7 @@ func (s *connStmt) run(ctx context.Context, f func(sessionStmt) error) error {
 	if err := s.conn.admit(ctx, s.query); err != nil {
 		return err
 	}
-	if s.conn.session == nil && own.HostOf(ctx) == nil { // Any connection will do, and the pool keeps it prepared.
+	if s.conn.session == nil && own.HostOf(ctx) == nil { // Any connection is suitable, and the pool keeps it prepared.
 		native, err := s.shared.get(ctx, s.conn.pool, s.query)
 		if err != nil {
 			return err

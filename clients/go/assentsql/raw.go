@@ -11,8 +11,8 @@ import (
 // *stdlib.Conn. If ctx carries an Assent transaction, that is the transaction's session, and the work of f commits
 // with it. For a connection of any other database, Raw is the same as Conn.Raw.
 //
-// No guard sees what f sends, so f must not end the transaction. It must not keep the connection. Other statements
-// of the transaction on this database wait for f, so f must not run any.
+// No guard checks the statements of f, so f must not end the transaction. It must not keep the connection. Other
+// statements of the transaction on this database wait for f, so f must not run any.
 func Raw(ctx context.Context, connection *sql.Conn, f func(driverConn any) error) error {
 	return connection.Raw(func(driverConn any) error {
 		if c, wraps := driverConn.(*conn); wraps {

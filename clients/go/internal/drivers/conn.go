@@ -13,8 +13,8 @@ type Conn interface {
 	// Value returns the first value in a first column that is neither NULL nor empty, after all statements of sql
 	// have succeeded. Several statements are allowed only with Identity.Tells.
 	Value(ctx context.Context, sql string) (string, error)
-	// Prepare is Value for a text that contains PREPARE TRANSACTION. It requires Identity.SeesNotices. After an
-	// error the reply has what preceded it.
+	// Prepare is Value for a text that contains PREPARE TRANSACTION. It requires Identity.SeesNotices. After an error
+	// the reply has the results that preceded it.
 	Prepare(ctx context.Context, sql string) (PrepareReply, error)
 	// Status is PostgreSQL's transaction status, or StatusUnknown.
 	Status() byte
@@ -46,7 +46,7 @@ type Identity struct {
 	KeepsPlans  bool   // The driver uses named prepared statements, and no pooler shares the session.
 }
 
-// PrepareReply is what PostgreSQL has sent for a text that contains PREPARE TRANSACTION.
+// PrepareReply is PostgreSQL's reply to a text that contains PREPARE TRANSACTION.
 type PrepareReply struct {
 	Prepared      bool   // That statement has succeeded.
 	Before, After string // The first values that preceded and followed its success.
@@ -65,7 +65,7 @@ func (r *PrepareReply) addValue(value string) {
 
 // ProbeTransaction reports whether a PostgreSQL session whose Status is unknown is in a transaction.
 func ProbeTransaction(ctx context.Context, conn Conn) (bool, error) {
-	// A local setting outlasts its statement only inside a transaction.
+	// A local setting persists after its statement only inside a transaction.
 	if err := conn.Exec(ctx, "SELECT set_config('assent.probe', 'on', true)"); err != nil {
 		return false, err
 	}

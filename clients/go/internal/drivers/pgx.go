@@ -81,7 +81,7 @@ func result(method reflect.Value) reflect.Value {
 // Key implements Conn.
 func (c *Pgx) Key() any { return c.Wire }
 
-// Identify asks the server, because a pooler invents the process id of the login message.
+// Identify asks the server, because a pooler makes up the process id in the login message.
 func (c *Pgx) Identify(ctx context.Context) (Identity, error) {
 	id, err := c.Value(ctx, backendPIDQuery)
 	direct := id == strconv.FormatUint(uint64(c.Wire.PID()), 10)

@@ -63,7 +63,7 @@ func (l *Liveness) keepOpen(address string, conn *grpc.ClientConn) {
 	}
 }
 
-// Leave tells the leaders that the end of the streams is no crash.
+// Leave notifies the leaders that the end of the streams is not a crash.
 func (l *Liveness) Leave() {
 	ctx, cancel := context.WithTimeout(l.Background, reportTimeout)
 	defer cancel()

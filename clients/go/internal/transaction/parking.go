@@ -125,7 +125,7 @@ func (p *Parking[S]) Give(sessions S, open bool) (startHolder bool) {
 	return startHolder
 }
 
-// End says that the sessions must not commit. No call gets the turn or the id again. It has no effect, and returns
+// End records that the sessions must not commit. No call gets the turn or the id again. It has no effect, and returns
 // false, after Seize or another End.
 func (p *Parking[S]) End() (ended bool) {
 	p.table.mu.Lock()

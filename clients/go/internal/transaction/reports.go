@@ -1,4 +1,4 @@
-// Package transaction holds the protocol state that outlasts one transaction, and the header of joins. The types that
+// Package transaction holds the protocol state that outlives one transaction, and the header of joins. The types that
 // applications use are in package assent, because a Go type takes its name and documentation from its package.
 package transaction
 
@@ -14,13 +14,13 @@ import (
 
 const (
 	reportTimeout = time.Second
-	// This outlasts an election: only the report tells the next leader the outcome of a one-phase commit.
+	// Longer than an election: the next leader learns the outcome of a one-phase commit only from the report.
 	reportRetriedFor = 30 * time.Second
 	idsPerReportMax  = 256
 )
 
-// Reports tells the leaders about finished branches and unused transactions. A report travels with the next
-// Commit to its group. If none follows, a goroutine sends it.
+// Reports notifies the leaders of finished branches and unused transactions. A report is sent with the next Commit to
+// its group. If none follows, a goroutine sends it.
 type Reports struct {
 	Background   context.Context // Ends when the client is closed.
 	Coordinators *transport.Coordinators

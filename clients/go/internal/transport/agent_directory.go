@@ -80,7 +80,7 @@ func (d *AgentDirectory) update(ctx context.Context, since time.Time, gtrid stri
 		Group: GroupOf(gtrid), RetryFor: lookupTimeout, RetryIf: Transient})
 	d.nextLookup = time.Now().Add(lookupInterval)
 	if failure != nil && failure.Cause != nil {
-		return // The end of this context is no result for other callers.
+		return // The end of this context is not a result for other callers.
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()

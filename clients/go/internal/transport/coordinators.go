@@ -12,7 +12,7 @@ import (
 )
 
 const (
-	// An attempt that starts at the very end still gets a chance.
+	// An attempt that starts just before the deadline still gets this much time.
 	attemptMin = 100 * time.Millisecond
 	// An election takes about a second, and many calls wait for it.
 	coordinatorPauseMax = 100 * time.Millisecond
@@ -50,7 +50,7 @@ type Call struct {
 	Options    []grpc.CallOption
 }
 
-// Do makes at least one attempt. It returns the last failure if that cannot be retried or time is up.
+// Do makes at least one attempt. It returns the last failure if that cannot be retried or the retry period has expired.
 func (c *Coordinators) Do(ctx context.Context, call Call) *Failure {
 	giveUpAt := time.Now().Add(call.RetryFor)
 	address := c.routes.first(call.Group)

@@ -1,4 +1,4 @@
-// Package transport calls coordinators and agents, and retries what is safe to retry.
+// Package transport calls coordinators and agents, and retries the calls that are safe to retry.
 package transport
 
 import (
@@ -45,7 +45,7 @@ func Inconclusive(f *Failure) bool {
 	return true
 }
 
-// FailureOf reads a gRPC error. The message starts with what, which names the call and the server.
+// FailureOf reads a gRPC error. The message starts with the argument what, which names the call and the server.
 func FailureOf(err error, what string) *Failure {
 	s := status.Convert(err)
 	f := &Failure{Code: s.Code(), Message: what + ": " + s.Message()}

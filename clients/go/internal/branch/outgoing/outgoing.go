@@ -14,7 +14,7 @@ import (
 type Sender struct {
 	// Name is that of the type with its options, for messages.
 	Name string
-	// HasClient says that the options name a client, whose list is Hosts. The sender may then serve any host.
+	// HasClient means that the options name a client, whose list is Hosts. The sender may then serve any host.
 	HasClient bool
 	Hosts     values.Hosts
 	// Optional allows all calls without a transaction.
@@ -25,9 +25,9 @@ type Sender struct {
 type Request struct {
 	// Address is called only if there is a list.
 	Address func() (values.Address, error)
-	// HasHeader says that the application has set the header itself.
+	// HasHeader means that the application has set the header itself.
 	HasHeader bool
-	// Stream says that it can send more work at any time.
+	// Stream means that the request can send more work at any time.
 	Stream bool
 	// CallID is the header Assent-Call, if the application has set it.
 	CallID string
@@ -46,8 +46,8 @@ type Call struct {
 	end func(abandoned bool)
 }
 
-// End must follow the reply, or the failure to obtain one. A cancelled call prevents the commit, because nobody
-// may be waiting for its error, as after the return of a nested scope. One that has timed out may be retried.
+// End must follow the reply, or the failure to obtain one. A cancelled call prevents the commit, because there may be
+// no caller waiting for its error, as after the return of a nested scope. One that has timed out may be retried.
 func (c Call) End(err error) {
 	if c.end != nil {
 		c.end(err != nil && c.ctx.Err() == context.Canceled)
@@ -61,7 +61,7 @@ func (c Call) Abandon() {
 	}
 }
 
-// HostsFor returns the list that applies to a context, or nil. That of its transaction takes precedence.
+// HostsFor returns the list that applies to a context, or nil. The list of its transaction takes precedence.
 func (s Sender) HostsFor(ctx context.Context) values.Hosts {
 	if tx := own.HostOf(ctx); tx != nil {
 		return tx.Hosts()

@@ -16,7 +16,7 @@ const lostContext values.Hazard = "a pool of OpenDB or OpenPool has run a statem
 const readingFunctions = ". A query counts as a write if it locks rows or calls a function that Assent does not " +
 	"know: if that function only reads, use assent.WithoutTransaction(ctx) or a read-only transaction"
 
-// Client is what the guard knows about an assent.Client.
+// Client is the guard's view of an assent.Client.
 type Client struct {
 	Safeguards *values.Safeguards
 	HasHosts   bool         // Calls to its listed hosts need a mark, even without safeguards.
@@ -97,7 +97,7 @@ func AdmitWrite(ctx context.Context, resource string) error {
 	return admit(ctx, resource, func() bool { return true })
 }
 
-// Begin is Admit for a plain transaction. Unless it fails, call end at least once, when that is over.
+// Begin is Admit for a plain transaction. Unless it fails, call end at least once, when the transaction has ended.
 func Begin(ctx context.Context, resource string, readOnly bool) (end func(), err error) {
 	if readOnly {
 		return func() {}, nil

@@ -1,5 +1,5 @@
-// Package outside guards the work of the application's pools that is not part of an Assent transaction. A pool
-// cannot tell such work from work that has lost its context, so with safeguards it demands a marked context.
+// Package outside guards the work of the application's pools that is not part of an Assent transaction. A pool cannot
+// distinguish such work from work that has lost its context, so with safeguards it requires a marked context.
 package outside
 
 import (
@@ -11,9 +11,9 @@ import (
 	"assent.example/assent.git/clients/go/internal/branch/own"
 )
 
-// mark takes the place of the transaction in a context.
+// mark replaces the transaction in a context.
 type mark struct {
-	// ofRequest is set if the application has not asked for the mark. It then lapses during a transaction that
+	// ofRequest is set if the application has not asked for the mark. It then is suspended during a transaction that
 	// was begun from it, where its use is more likely a mistake.
 	ofRequest    bool
 	transactions atomic.Int64
@@ -40,7 +40,7 @@ func Mark(ctx context.Context) context.Context {
 // Marked reports whether ctx is derived from a result of Mark or MarkRequest, and carries no transaction.
 func Marked(ctx context.Context) bool { return markOf(ctx) != unmarked }
 
-// MarkRequest is Mark for middleware. It does nothing if ctx carries a transaction, or if no mark is demanded.
+// MarkRequest is Mark for middleware. It does nothing if ctx carries a transaction, or if no mark is required.
 func MarkRequest(ctx context.Context) (_ context.Context, marked bool) {
 	if own.HostOf(ctx) != nil || !demanded() {
 		return ctx, false
@@ -48,7 +48,7 @@ func MarkRequest(ctx context.Context) (_ context.Context, marked bool) {
 	return context.WithValue(ctx, own.HostKey{}, &mark{ofRequest: true}), true
 }
 
-// AllowsWrites reports whether ctx has a mark that has not lapsed.
+// AllowsWrites reports whether ctx has a mark that is not suspended.
 func AllowsWrites(ctx context.Context) bool { return markOf(ctx).allowsWrites() }
 
 func (m *mark) allowsWrites() bool {

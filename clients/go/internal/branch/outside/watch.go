@@ -11,17 +11,17 @@ import (
 // watch detects the requests of net/http that have a transaction's context, go to a listed host, and do not pass
 // through assenthttp.Transport.
 //
-// A hook of httptrace does not see its request, and a derived context can't remove it. But a newer hook runs
-// first, so an excused request announces each connection just before the watch counts it.
+// A hook of httptrace does not see its request, and a derived context can't remove it. But a newer hook runs first, so
+// an exempt request announces each connection just before the watch counts it.
 type watch struct {
 	hosts     values.Hosts
 	announced atomic.Int64
 }
 
-// watchKey is the context key of the watch that has not excused the context.
+// watchKey is the context key of the watch that has not exempted the context.
 type watchKey struct{}
 
-// Watch returns a context whose requests to the hosts call bypassed before they connect. It excuses them from an
+// Watch returns a context whose requests to the hosts call bypassed before they connect. It exempts them from an
 // earlier watch.
 func Watch(ctx context.Context, hosts values.Hosts, bypassed func(values.Address)) context.Context {
 	if ctx = Excuse(ctx); hosts == nil {

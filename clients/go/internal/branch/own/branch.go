@@ -33,7 +33,7 @@ type Settings struct {
 	Nesting      *Nesting
 	// TxDecides reports whether the Tx that is ending stands for the whole transaction. It may be nil.
 	TxDecides func() bool
-	// Autocommit says that without Assent, each statement outside a Tx or a nested scope would commit by itself.
+	// Autocommit means that without Assent, each statement outside a Tx or a nested scope would commit by itself.
 	Autocommit bool
 	// Parking is nil unless the branch serves several calls.
 	Parking *Parking
@@ -190,7 +190,7 @@ func (b *Branch) identifySession(ctx context.Context) error {
 
 func (b *Branch) refuseInTransaction() error {
 	if b.Source.Pooled {
-		b.discard() // Someone has leaked a transaction into the pool.
+		b.discard() // A transaction has leaked into the pool.
 	} else {
 		b.release()
 	}
@@ -295,8 +295,7 @@ func (b *Branch) checkAndMark(ctx context.Context) error {
 	return nil
 }
 
-// failure classifies an error of the connection. Drivers close it when a context ends, which is no fault
-// of the database.
+// failure classifies an error of the connection. Drivers close it when a context ends, which is not a database failure.
 func (b *Branch) failure(ctx context.Context, phase dberrors.Phase, what string, e drivers.Error) *Failure {
 	failure := newFailure(b.Source.Resource, phase, what, e)
 	if ctx.Err() != nil {

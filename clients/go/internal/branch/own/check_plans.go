@@ -10,8 +10,8 @@ const (
 	undefinedPlan  = "26000"
 )
 
-// checkPlans are the prepared statements that spare a PostgreSQL session the planning of each check before PREPARE
-// TRANSACTION. They are defined and executed in SQL, so they travel in one text with that statement.
+// checkPlans are the prepared statements that save a PostgreSQL session from planning each check before PREPARE
+// TRANSACTION. They are defined and executed in SQL, so they are sent in one text with that statement.
 type checkPlans struct {
 	names  map[string]string // By text.
 	losses int

@@ -11,7 +11,7 @@ import (
 // This file keeps a parked session from serving two tenants. A pool's hooks and connectors run only at the checkout,
 // and can learn the request's tenant only from its context.
 
-// checkout is how the branch got its connection.
+// checkout records how the branch got its connection.
 type checkout struct {
 	request context.Context // Has the values that the pool would see without Assent. It may be nil.
 	tenant  string          // The result of Parking.Tenant.

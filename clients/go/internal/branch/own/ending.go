@@ -296,8 +296,8 @@ func (b *Branch) end(err error) {
 	}
 }
 
-// LeaveToAgent gives up a branch that is prepared or unused. MariaDB ties a prepared branch to its session,
-// and loses its work if a pool resets that, so the connection is closed.
+// LeaveToAgent releases a branch that is prepared or unused. MariaDB ties a prepared branch to its session, and loses
+// its work if a pool resets that, so the connection is closed.
 func (b *Branch) LeaveToAgent() {
 	switch {
 	case b.state == taken, b.state == prepared && !b.steps.TiedToSession && !b.guard.broken:

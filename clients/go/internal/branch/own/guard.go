@@ -17,11 +17,11 @@ import (
 type guard struct {
 	refused     atomic.Bool     // See NoteRefusal.
 	broken      bool            // The connection must not be used again.
-	failure     *Failure        // The first one that has not been undone.
-	lastFailure *Failure        // Even if it has been undone.
-	transient   *Failure        // The first of that kind in a statement, even if it has been undone.
+	failure     *Failure        // The first failure that has not been undone.
+	lastFailure *Failure        // The last failure, even if it has been undone.
+	transient   *Failure        // The first transient failure of a statement, even if it has been undone.
 	rolledBack  bool            // A Tx or a scope has undone lastFailure, and no statement has followed.
-	savepoints  map[string]bool // Those that were set before failure.
+	savepoints  map[string]bool // The savepoints that were set before failure.
 	stack       savepointStack
 	statements  map[io.Closer]*Tx // With the Tx that has prepared each, or nil.
 	noted       []*NotedMessage   // Including the undone ones.
@@ -130,8 +130,8 @@ func (b *Branch) refuseEnded() error {
 	return values.Invalid("%s: the Assent transaction was ended on this connection", b.Source.Resource)
 }
 
-// survives reports whether the database's transaction can still commit after a failed statement. If MariaDB or
-// MySQL has rolled it back without saying so, as with innodb_rollback_on_timeout, XA END fails.
+// survives reports whether the database's transaction can still commit after a failed statement. If MariaDB or MySQL
+// has rolled it back silently, as with innodb_rollback_on_timeout, XA END fails.
 func (b *Branch) survives(failure *Failure) bool {
 	if b.guard.broken {
 		return false
@@ -160,7 +160,7 @@ func (c *Call) Context() context.Context { return c.op.Context() }
 // Conn returns the adapter's connection.
 func (c *Call) Conn() drivers.Conn { return c.branch.conn }
 
-// Prepared says that the call has only prepared its SQL. The statement is closed at the end of the branch.
+// Prepared records that the call has only prepared its SQL. The statement is closed at the end of the branch.
 func (c *Call) Prepared(statement io.Closer) {
 	g := &c.branch.guard
 	if g.statements == nil {

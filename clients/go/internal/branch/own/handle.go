@@ -20,7 +20,7 @@ type Source struct {
 	Acquire func(context.Context) (drivers.Conn, error)
 	// Watch is called before Acquire. Its result reports whether a request may be waiting for a connection.
 	Watch func() (starved func() bool)
-	// InTestTransaction says that the connection is in a transaction of a test, so the branch is a savepoint.
+	// InTestTransaction means that the connection is in a transaction of a test, so the branch is a savepoint.
 	InTestTransaction bool
 }
 
@@ -56,12 +56,12 @@ type Host interface {
 // HostKey is the context key of a Host, or of the mark that replaces it in package outside.
 type HostKey struct{}
 
-// Handle is what the handles of the adapters have in common.
+// Handle is the common part of the adapters' handles.
 type Handle struct {
 	host     Host
 	source   Source
 	tolerant bool
-	tx       *Tx // The one that owns the statements, or nil.
+	tx       *Tx // The Tx that owns the statements, or nil.
 }
 
 // NewHandle takes the context of a transaction.

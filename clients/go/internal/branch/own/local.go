@@ -13,7 +13,7 @@ import (
 	"assent.example/assent.git/clients/go/internal/values"
 )
 
-// This file has the SQL of a transaction that no server knows of (docs/internals/promotion.md).
+// This file has the SQL of a transaction that is not registered with a server (docs/internals/promotion.md).
 
 const localFormatID = "1095978572"
 
@@ -155,7 +155,7 @@ func (b *Branch) endedDirectly(ctx context.Context) bool {
 	return status == drivers.StatusIdle && !b.conn.Closed()
 }
 
-// CommitLocal ends the local transaction. After a failure, rolledBack says whether nothing is kept for certain.
+// CommitLocal ends the local transaction. After a failure, rolledBack reports whether the rollback is certain.
 func (b *Branch) CommitLocal(ctx context.Context) (failure *Failure, rolledBack bool) {
 	b.state = committing
 	var err error

@@ -66,7 +66,7 @@ func (b *Branch) ReadOnly() bool { return b.member.mode.ReadOnly }
 // HasOpenTx reports whether a sql.Tx has neither committed nor rolled back. The caller need not hold the turn.
 func (b *Branch) HasOpenTx() bool { return b.OpenTxCount() > 0 }
 
-// OpenTxCount counts those.
+// OpenTxCount returns the number of such transactions.
 func (b *Branch) OpenTxCount() int { return int(b.member.open.Load()) }
 
 var errNoSavepoint = fmt.Errorf("%w; with Config.Safeguards, a sql.Tx undoes only its own statements", ErrRolledBack)
@@ -128,7 +128,7 @@ func (b *Branch) runsAt(level sql.IsolationLevel) bool {
 	return level == sql.LevelDefault || level == begun || begun == sql.LevelDefault && isolationLevels[level] == b.parked.isolation
 }
 
-// NoteDirectUse says that the application has obtained the driver's connection, on which it may write.
+// NoteDirectUse records that the application has obtained the driver's connection, on which it may write.
 func (tx *Tx) NoteDirectUse() { tx.settings.Nesting.NoteWrite() }
 
 // MakeUndoable makes the Tx a savepoint in any case. It must precede the first statement.

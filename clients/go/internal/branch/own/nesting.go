@@ -36,13 +36,13 @@ type Nesting struct {
 	wrote atomic.Bool // Followed only in a join with safeguards.
 }
 
-// NoteWrite says that a statement may have written.
+// NoteWrite records that a statement may have written.
 func (n *Nesting) NoteWrite() { n.wrote.Store(true) }
 
 // Wrote reports whether NoteWrite was called.
 func (n *Nesting) Wrote() bool { return n.wrote.Load() }
 
-// checkpoint counts what the rollback of a Tx would leave behind.
+// checkpoint counts the work that the rollback of a Tx would not undo.
 type checkpoint struct{ calls, services, scopes int }
 
 // Scope is a nested scope with safeguards. Nil stands for the outermost one.
@@ -52,7 +52,7 @@ type Scope struct {
 	ended, failed atomic.Bool
 
 	// These are guarded by nesting.mu.
-	work, calls int // What those of nesting would be without the work of others.
+	work, calls int // The counters of nesting, excluding the work of others.
 	worked      bool
 	only        *Tx // If all its work went through one Tx.
 	handles     map[*Branch]Handle
@@ -97,7 +97,7 @@ func (n *Nesting) CallAgent(from *Scope) error {
 	return nil
 }
 
-// Call precedes a call of a service from a scope. lasting says that more may follow unannounced.
+// Call precedes a call of a service from a scope. lasting means that more requests may follow without notice.
 func (n *Nesting) Call(from *Scope, lasting bool) error {
 	n.mu.Lock()
 	defer n.mu.Unlock()

@@ -21,7 +21,7 @@ type parked struct {
 	sessionSettings
 	compound  bool // The session accepts MariaDB's compound statements.
 	calls     int
-	savepoint string // That of the running call. Empty before its first statement.
+	savepoint string // The running call's savepoint. Empty before its first statement.
 	untouched bool   // No statement has followed that savepoint.
 	ended     string // The savepoint of an earlier call, until that is released and the call's settings are undone.
 	asked     bool   // The running call has asked for the transaction's isolation level.
@@ -40,7 +40,7 @@ func (b *Branch) Resume(settings Settings) {
 // KeepsLocksWhenPrepared is false on MariaDB and MySQL, whose PREPARE releases read locks.
 func (b *Branch) KeepsLocksWhenPrepared() bool { return b.session.PostgreSQL }
 
-// TransientFailure returns the first one since Resume, even if the application has handled it.
+// TransientFailure returns the first transient failure since Resume, even if the application has handled it.
 func (b *Branch) TransientFailure() *Failure { return b.guard.transient }
 
 // isWeakened reports whether the transaction has begun below its session's default isolation level.

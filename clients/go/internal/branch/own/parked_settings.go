@@ -10,10 +10,10 @@ import (
 	"assent.example/assent.git/clients/go/internal/drivers"
 )
 
-// unlimitTimeout limits the statement that gives a session its own lock timeouts back.
+// unlimitTimeout limits the statement that restores a session's own lock timeouts.
 const unlimitTimeout = 5 * time.Second
 
-// Parking says how a session that serves several calls is set up.
+// Parking configures a session that serves several calls.
 type Parking struct {
 	LockTimeout time.Duration // 0 keeps the database's.
 	// Restored names the PostgreSQL settings that a call must not pass on, besides the role and search_path.
@@ -22,7 +22,7 @@ type Parking struct {
 	Tenant func(ctx context.Context, resource string) string
 }
 
-// sessionSettings is what a parked session had before its first call.
+// sessionSettings holds a parked session's settings before its first call.
 type sessionSettings struct {
 	isolation string // The session's default, as in isolationLevels.
 	restore   string // PostgreSQL: the select list that undoes the settings of a call.
@@ -92,7 +92,7 @@ func (s *sessionSettings) notePostgreSQL(limit time.Duration, ms int64, restorin
 }
 
 // MariaDB and MySQL each ignore the other's comment. They have no settings that end with a transaction, so a call
-// passes on only what a request would pass on through the pool.
+// passes on only the state that a request would pass on through the pool.
 const mySQLSettingsQuery = "SELECT CONCAT_WS('|', /*!50720 @@transaction_isolation */ /*M! @@tx_isolation */, " +
 	"@@innodb_lock_wait_timeout, @@lock_wait_timeout)"
 

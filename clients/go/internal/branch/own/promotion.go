@@ -10,7 +10,7 @@ import (
 	"assent.example/assent.git/clients/go/internal/values"
 )
 
-// promotion is what a branch needs to repeat its promotion after a rollback.
+// promotion is the state that a branch needs to repeat its promotion after a rollback.
 type promotion struct {
 	local      *localTx
 	registered *pb.RegisteredBranch

@@ -9,13 +9,13 @@ import (
 	"assent.example/assent.git/clients/go/internal/values/message"
 )
 
-// A sql.Tx or an ORM does not reveal its Handle. A message therefore travels in the context of a placeholder
+// A sql.Tx or an ORM does not reveal its Handle. A message therefore is passed in the context of a placeholder
 // statement, which the Handle replaces. On a connection without a Handle, the placeholder has no effect.
 const placeholder = "SELECT 1 /* assent_publish_message */"
 
 type publicationKey struct{}
 
-// Publication is a message on its way to a Handle.
+// Publication is a message being passed to a Handle.
 type Publication struct {
 	draft message.Draft
 	id    string // Set once it is published.

@@ -35,7 +35,7 @@ func (c *Call) BufferableRows(closeRows func() error, buffer func()) *Rows {
 			}
 		}
 	}
-	c.op.Hold(func() { r.end(values.ErrTxDone) }, yield) // The reader must not take this for the last row.
+	c.op.Hold(func() { r.end(values.ErrTxDone) }, yield) // The reader must not mistake this for the last row.
 	return r
 }
 

@@ -2,7 +2,7 @@ package own
 
 import "assent.example/assent.git/clients/go/internal/branch/sqltext"
 
-// savepoint is one that exists in the session.
+// savepoint is a savepoint that exists in the session.
 type savepoint struct {
 	name     string
 	messages int  // The length of guard.noted.

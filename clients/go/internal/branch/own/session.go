@@ -33,7 +33,7 @@ type verifier struct {
 	resource string
 }
 
-// session is what is remembered about a connection between transactions. One branch at a time owns it.
+// session is the state that is kept for a connection between transactions. One branch at a time owns it.
 type session struct {
 	drivers.Identity
 	identifiedAt time.Time

@@ -12,8 +12,8 @@ import (
 )
 
 // This file undoes the statements of a Tx or a nested scope in one branch. One that has the first statement of the
-// branch needs no savepoint, because the branch can begin again. It therefore sends only what it would send without
-// Assent, and may still use SET TRANSACTION, which PostgreSQL refuses after a savepoint.
+// branch needs no savepoint, because the branch can begin again. It therefore sends only the statements that it would
+// send without Assent, and may still use SET TRANSACTION, which PostgreSQL refuses after a savepoint.
 
 var errSharedRollback = fmt.Errorf("%w, because it would have undone other statements: while a transaction is open, "+
 	"run all statements of its database through it", ErrRolledBack)
@@ -63,7 +63,7 @@ func (h *history) needs(s *savepoint) bool {
 	return false
 }
 
-// keep forgets all that has followed a position, and the points of units that are over.
+// keep discards the history after a position, and the points of units that have ended.
 func (h *history) keep(before int) {
 	kept := h.points[:0]
 	for _, point := range h.points {
@@ -196,7 +196,7 @@ func (b *Branch) checkSavepoints(h Handle, commands []sqltext.Command) error {
 				return err
 			}
 		}
-		// Without a Tx, the statements of goroutines that share a context can't be told apart.
+		// Without a Tx, the statements of goroutines that share a context can't be distinguished.
 		if h.tx == nil && h.tolerant && !h.source.InTestTransaction {
 			if b.settings.Safeguards.Apply(bareSavepoint) {
 				return values.Invalid("%s: a savepoint outside a transaction could undo the statements of other "+

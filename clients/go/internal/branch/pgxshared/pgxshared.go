@@ -115,7 +115,7 @@ type Rows[Field, Tag any] struct {
 	readErr error // Of Scan or Values. A buffer does not report it to the guard.
 }
 
-// Buffer reads the rest of native into memory. onRow says that it has a current row.
+// Buffer reads the rest of native into memory. onRow means that it has a current row.
 type Buffer[Field, Tag any] func(native NativeRows[Field, Tag], onRow bool) NativeRows[Field, Tag]
 
 // Query guards a call that returns rows. buffer may be nil; see own.Call.BufferableRows.

@@ -21,13 +21,13 @@ type Request struct {
 	Name string
 	// Identity is equal for a keyed request and its retries. It is empty without a key.
 	Identity string
-	// Reads says that a failure needs no acknowledgement.
+	// Reads means that a failure needs no acknowledgement.
 	Reads bool
 	// Target identifies the request for AcknowledgeTimeout.
 	Target string
 }
 
-// Reply is what the application sees of a call.
+// Reply is the result of a call as the application sees it.
 type Reply int
 
 // The replies.
@@ -138,7 +138,7 @@ func (c *Call) EndInTimeout() {
 	c.timedOut = true
 }
 
-// Lose says that the application could not read the reply after all.
+// Lose records that the application failed to read the reply.
 func (c *Call) Lose() {
 	c.account.mu.Lock()
 	defer c.account.mu.Unlock()

@@ -11,7 +11,7 @@ var idPattern = regexp.MustCompile(`^[A-Za-z0-9_-]{1,64}$`)
 // IsID checks the syntax of the id of a call or a join.
 func IsID(text string) bool { return idPattern.MatchString(text) }
 
-// Receipt says how a join has ended.
+// Receipt reports how a join has ended.
 type Receipt struct {
 	Join            string
 	Undone, Effects bool

@@ -23,14 +23,14 @@ type syntax struct {
 type reading struct {
 	syntax
 	statements [][]string // Tokens without comments, in upper case except for literals.
-	// valid counts the statements before the first with an unterminated quote or a stray backslash.
+	// valid counts the statements before the first with an unterminated quote or a misplaced backslash.
 	valid int
 }
 
 func (r reading) malformed() bool { return r.valid < len(r.statements) }
 
-// readings returns the likely reading, and what the server would execute in the other mode. Not every driver
-// reveals the session's mode.
+// readings returns the likely reading, and the statements that the server would execute in the other mode. Not every
+// driver reveals the session's mode.
 func readings(sql string, dialect Dialect) (likely, other reading) {
 	likely = read(sql, syntax{dialect, dialect == MySQL})
 	if !strings.Contains(sql, `\`) {

@@ -130,8 +130,8 @@ func (op *Operation) Take(turn *Turn, resource string) error {
 	return op.set.refusal()
 }
 
-// Hold says that the operation lasts until the application closes its rows. closeRows must call End.
-// So must yield, which another call uses to get the turn. If it is nil, that call fails.
+// Hold declares that the operation lasts until the application closes its rows. closeRows must call End. So must yield,
+// which another call uses to get the turn. If it is nil, that call fails.
 func (op *Operation) Hold(closeRows, yield func()) {
 	op.set.mu.Lock()
 	defer op.set.mu.Unlock()

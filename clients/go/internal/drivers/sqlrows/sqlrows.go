@@ -1,5 +1,5 @@
-// Package sqlrows creates the Rows, Row and Stmt of database/sql, which have no constructors. Each gets a
-// private sql.DB whose driver returns what it was given.
+// Package sqlrows creates the Rows, Row and Stmt of database/sql, which have no constructors. Each gets a private
+// sql.DB whose driver returns the wrapped source.
 package sqlrows
 
 import (
