@@ -11,7 +11,7 @@ import (
 // transfer moves one unit between each PostgreSQL database and MariaDB.
 type transfer struct{ id, account int64 }
 
-// amount is what MariaDB receives from each of the others.
+// amount is the sum that MariaDB receives from each of the others.
 func (t transfer) amount() int64 { return 1 - 2*(t.id%2) }
 
 // service is a client and its databases.

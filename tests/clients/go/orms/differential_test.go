@@ -15,7 +15,7 @@ import (
 	"gorm.io/gorm"
 )
 
-// observation is all that a program can notice, and the rows that it leaves.
+// observation is a program's observable behavior, and the rows that it leaves.
 type observation struct{ trace, result, rows string }
 
 // experiment runs the same programs in several arrangements on one server.

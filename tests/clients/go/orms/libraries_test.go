@@ -27,7 +27,7 @@ type Item struct {
 	Amount int
 }
 
-// library is what an application would write, without any reference to Assent.
+// library is ordinary application code, without any reference to Assent.
 type library struct {
 	// inTx inserts the item in the library's own transaction, which it commits unless then returns an error.
 	inTx func(ctx context.Context, item Item, then func() error) error

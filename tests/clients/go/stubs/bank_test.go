@@ -13,13 +13,14 @@ import (
 	assent "assent.example/assent.git/clients/go/assentv1"
 )
 
-// The cluster that test_go_bank.py has started: its coordinators, and the agents of PostgreSQL and MariaDB.
+// cluster returns the addresses that test_go_bank.py provides: the coordinators, and the agents of PostgreSQL and
+// MariaDB.
 func cluster() (group, [2]string) {
 	agents := strings.Split(os.Getenv("ASSENT_AGENTS"), ",")
 	return dialGroup(os.Getenv("ASSENT_COORDINATORS")), [2]string{agents[0], agents[1]}
 }
 
-// Asks until it is known.
+// outcomeOf polls until the outcome is known.
 func outcomeOf(all group, gtrid string) (outcome assent.Outcome, err error) {
 	err = all.ask(func(ctx context.Context, one assent.TransactionServiceClient) (bool, error) {
 		reply, err := one.Get(ctx, &assent.GetRequest{Gtrid: gtrid})
@@ -29,8 +30,8 @@ func outcomeOf(all group, gtrid string) (outcome assent.Outcome, err error) {
 	return outcome, err
 }
 
-// Moves money by several workers at once until standard input ends, and prints what became of each
-// transfer: "COMMITTED ID". Not by t.Log, which would keep it until the end.
+// TestBank moves money with concurrent workers until standard input ends, and prints the outcome of each transfer:
+// "COMMITTED ID". It does not use t.Log, which buffers its output until the end.
 func TestBank(t *testing.T) {
 	all, agents := cluster()
 	pg, my := assent.NewBranchServiceClient(dial(agents[0])), assent.NewBranchServiceClient(dial(agents[1]))

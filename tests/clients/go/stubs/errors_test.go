@@ -10,7 +10,7 @@ import (
 	"google.golang.org/grpc/status"
 )
 
-// Go reads an error's code, message and details out of one google.rpc.Status.
+// Go reads an error's code, message and details from one google.rpc.Status.
 func TestErrorHasCodeMessageAndDetails(t *testing.T) {
 	all, agents := cluster()
 	begin := func() (reply *assent.BeginReply, err error) {

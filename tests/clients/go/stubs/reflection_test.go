@@ -22,7 +22,7 @@ import (
 	"google.golang.org/protobuf/types/dynamicpb"
 )
 
-// stranger has no .proto file: what it knows of a server it has asked it for, as grpcurl does.
+// stranger has no .proto file: it obtains a server's schema by reflection, as grpcurl does.
 type stranger struct {
 	*testing.T
 	conn *grpc.ClientConn
@@ -53,7 +53,7 @@ func (s stranger) services() (names []string) {
 	return names
 }
 
-// Calls a method with JSON, and returns its answer so.
+// call invokes a method with a JSON request, and returns the reply as JSON.
 func (s stranger) call(service, name, request string) (reply map[string]any) {
 	symbol := &reflection.ServerReflectionRequest_FileContainingSymbol{FileContainingSymbol: service}
 	set := &descriptorpb.FileDescriptorSet{}
@@ -95,7 +95,7 @@ func (s stranger) serves() bool {
 	return reply.Status == health.HealthCheckResponse_SERVING
 }
 
-// Of the coordinators only the one that leads serves.
+// Only the leader among the coordinators is serving.
 func findLeader(t *testing.T) stranger {
 	for {
 		for address := range strings.SplitSeq(os.Getenv("ASSENT_COORDINATORS"), ",") {
@@ -108,7 +108,7 @@ func findLeader(t *testing.T) stranger {
 }
 
 func TestOnlyTheLeaderServes(t *testing.T) {
-	// Asked again where the lead moves between two answers.
+	// Retries if the leader changes between two replies.
 	serving := 0
 	for end := time.Now().Add(time.Minute); serving != 1 && time.Now().Before(end); {
 		findLeader(t)
@@ -124,7 +124,7 @@ func TestOnlyTheLeaderServes(t *testing.T) {
 	}
 }
 
-func TestStrangerCanListAndCall(t *testing.T) {
+func TestReflectionClientCanListAndCall(t *testing.T) {
 	const transactions, branches = "assent.v1.TransactionService", "assent.v1.BranchService"
 	_, agents := cluster()
 	leader, agent := findLeader(t), stranger{t, dial(agents[0])}

@@ -65,7 +65,7 @@ func forgetOutcome(t *testing.T, gtrid string) {
 	})
 }
 
-func TestBranchRolledBackByHand(t *testing.T) {
+func TestBranchRolledBackManually(t *testing.T) {
 	i := newInterference(t)
 	err := i.run(ctx, "ROLLBACK")
 	is(t, err, assent.ErrAtomicityViolated)
@@ -77,7 +77,7 @@ func TestBranchRolledBackByHand(t *testing.T) {
 	i.holds("", "a")
 }
 
-func TestBranchCommittedByHand(t *testing.T) {
+func TestBranchCommittedManually(t *testing.T) {
 	i := newInterference(t)
 	must(t, i.run(ctx, "COMMIT"))
 	status := i.tx.Status()

@@ -28,7 +28,7 @@ import (
 
 const carried, bare = "carried", "bare"
 
-// mirror says whether a request has the header, or redirects it.
+// mirror reports whether a request has the header, or redirects it.
 func mirror(w http.ResponseWriter, r *http.Request) {
 	forgeReceipt(w, r)
 	if status, err := strconv.Atoi(r.URL.Query().Get("status")); err == nil {
@@ -159,7 +159,7 @@ func TestHostsLeaveNoHeaderOnARequest(t *testing.T) {
 	})
 }
 
-func TestHostsDemandAContext(t *testing.T) {
+func TestHostsRequireAContext(t *testing.T) {
 	f := newHostsFixture(t, assent.Config{})
 	f.expect(ctx, f.unlisted, bare)
 	f.expect(ctx, f.listed, carried, "by hand")

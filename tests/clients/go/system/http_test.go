@@ -17,7 +17,7 @@ import (
 	"assent.example/assent.git/clients/go/assenthttp"
 )
 
-// webService inserts the request's body into MariaDB, and then does what the path says.
+// webService inserts the request's body into MariaDB, and then performs the action that the path names.
 type webService struct {
 	*table
 	client  *assent.Client
@@ -96,7 +96,7 @@ func (s *webService) expect(ctx context.Context, client *http.Client, prefix, pa
 	}
 }
 
-// run inserts the row a into PostgreSQL, and ignores what the service says.
+// run inserts the row a into PostgreSQL, and ignores the service's response.
 func (s *webService) run(call func(context.Context)) error {
 	return s.client.Run(ctx, func(tx *assent.Tx) error {
 		_, err := tx.Exec(ctx, pg, s.insert("a"))

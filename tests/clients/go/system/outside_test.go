@@ -17,7 +17,7 @@ import (
 	"google.golang.org/grpc"
 )
 
-// The tests in this file concern work beside a scope: on its pool, on another one, or in a plain transaction.
+// The tests in this file concern work outside a scope: on its pool, on another one, or in a plain transaction.
 
 func TestScopePoolsDemandAContextForWrites(t *testing.T) {
 	useSafeguards(t)

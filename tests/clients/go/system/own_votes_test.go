@@ -23,7 +23,7 @@ import (
 
 func init() { assentsql.WatchPQNotices(pq.NoticeHandler, pq.SetNoticeHandler) }
 
-// voteMeter also sees what the sessions present to the coordinator, and can change the SQL that they receive.
+// voteMeter also records the data that the sessions send to the coordinator, and can change the SQL that they receive.
 type voteMeter struct {
 	*meter
 	mu      sync.Mutex

@@ -392,7 +392,7 @@ func TestParkedServiceCloses(t *testing.T) {
 	})
 }
 
-// olderLeader removes what a leader of 0.4.0 does not send.
+// olderLeader removes the fields that a leader of 0.4.0 does not send.
 var olderLeader = []grpc.DialOption{grpc.WithChainUnaryInterceptor(func(ctx context.Context, method string, request, reply any,
 	conn *grpc.ClientConn, invoke grpc.UnaryInvoker, options ...grpc.CallOption) error {
 	err := invoke(ctx, method, request, reply, conn, options...)

@@ -102,7 +102,7 @@ func TestLostPlanAbortsNothing(t *testing.T) {
 			return p.writeBoth(ctx, string(row))
 		}))
 	}
-	equal(t, countPlans(t, p.first.pool), 0) // The session has given up.
+	equal(t, countPlans(t, p.first.pool), 0) // The session no longer uses plans.
 	p.keeps("abcdefghij", "abcdefghij")
 }
 

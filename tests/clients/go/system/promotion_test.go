@@ -187,7 +187,7 @@ func TestLocalFirstHandlesArePromoted(t *testing.T) {
 	})
 }
 
-// httpService inserts the path into a database, in a scope of its own.
+// httpService inserts the path into a database, in its own scope.
 func httpService(t *testing.T, client *assent.Client, k *table, db connected) func(context.Context, string) error {
 	server := httptest.NewServer(assenthttp.Middleware(client, assenthttp.Options{})(
 		http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -284,7 +284,7 @@ func TestOnlyOnePromotionWaitsInAnOutage(t *testing.T) {
 	is(t, promote(), assent.ErrUnavailable)
 	equal(t, calls.take(), "")
 	close(proceed)
-	<-done // It may have used up its time.
+	<-done // It may have timed out.
 	must(t, promote())
 }
 

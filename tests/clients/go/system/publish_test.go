@@ -24,7 +24,7 @@ func randomText(random *rand.Rand, pieces int) (text string) {
 	return text
 }
 
-// randomMessages also returns what the outbox must hold, without the ids and the resource.
+// randomMessages also returns the expected rows of the outbox, without the ids and the resource.
 func randomMessages(random *rand.Rand) (messages []assent.Message, stored []assent.PublishedMessage) {
 	add := func(payload any, bytes []byte, contentType string) {
 		route := strings.ReplaceAll(randomText(random, 3), "\u2028", "") // MySQL does not match it with the pattern ".".

@@ -168,7 +168,7 @@ func TestReceiptsAfterTheTimeoutOfAClient(t *testing.T) {
 	}
 }
 
-func TestReceiptsByHand(t *testing.T) {
+func TestReceiptsOfManualCalls(t *testing.T) {
 	r := newResumed(t, "pgx/v5", assent.Config{})
 	byHand := func(ctx context.Context, web *http.Client, h handler) *assent.Call {
 		call, err := assent.BeginCall(ctx, "put")
@@ -286,7 +286,7 @@ func TestReceiptsInGRPC(t *testing.T) {
 	r.keeps("b")
 }
 
-func TestTestModeWarnsOfWhatItHides(t *testing.T) {
+func TestTestModeWarnsOfHiddenBehavior(t *testing.T) {
 	var logged lines
 	r := newResumed(t, "pgx/v5", assent.Config{})
 	r.called, r.caller = newCalled(t, assent.Config{TestMode: true, Logger: &logged}), testModeClient(t)

@@ -119,7 +119,7 @@ func TestRoundTripsOfTwoPhases(t *testing.T) {
 		equal(t, m.measure(func() { must(t, m.write([]database{m.pg})) }), cost{"Commit", twoPhases, "", 1, 0})
 		equal(t, m.measure(func() { m.transfer(assent.IdempotencyKey(m.name)) }),
 			cost{"Begin Commit", twoPhases, twoPhases, 1, 0})
-		equal(t, m.measure(m.client.Close).calls, "ReportFinished ReportFinished") // The gids, and the goodbye.
+		equal(t, m.measure(m.client.Close).calls, "ReportFinished ReportFinished") // The gids, and the close notice.
 		m.holds("12345", "1235")
 	})
 }
@@ -226,7 +226,7 @@ func TestOnePhaseWithoutAnAnswer(t *testing.T) {
 	m := newMeter(t, libPQ, assent.Config{OnePhase: true, Timeouts: assent.Timeouts{Commit: 3 * time.Second}})
 	m.reachOnePhase()
 	m.calls.hook(nil, map[string]func() bool{"Commit(WANTED)": lose})
-	aborted(t, m.write([]database{m.pg})) // It was granted, but the client never knew.
+	aborted(t, m.write([]database{m.pg})) // It was granted, but the reply was lost.
 	m.holds("", "")
 
 	m.calls.hook(nil, nil)

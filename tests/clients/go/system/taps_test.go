@@ -133,7 +133,7 @@ func (p *tap) relay(from, to net.Conn, pending chan string, isReply bool) {
 			case name = <-pending:
 			default:
 			}
-		} else if size > 5 { // Not a goodbye.
+		} else if size > 5 { // Not a disconnect message.
 			for _, known := range requestNames {
 				if bytes.Contains(buffer[:size], []byte(known[0])) {
 					name = known[1]

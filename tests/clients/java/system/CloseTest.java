@@ -100,7 +100,7 @@ final class CloseTest extends Bank {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void rollsBackWhatDoesNotFinish(boolean sameThread) throws Exception {
+  void rollsBackUnfinishedTransactions(boolean sameThread) throws Exception {
     connect(new Timeouts(HANG, HANG, HANG, Duration.ofMillis(sameThread ? 600_000 : 50), HANG));
     begin();
     write("a");

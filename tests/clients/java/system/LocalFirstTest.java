@@ -319,7 +319,7 @@ final class LocalFirstTest extends Bank {
 
   @ParameterizedTest
   @ValueSource(strings = {PG, MY})
-  void aLostReplyToCommitIsNoAbort(String resource) throws Exception {
+  void aLostReplyToCommitIsNotAnAbort(String resource) throws Exception {
     begin();
     run(source(resource), insert("a"));
     relays.get(resource).cutAfter("COMMIT");

@@ -26,7 +26,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What JTA reports when replies are lost, or an operator interferes. */
+/** The outcomes that JTA reports when replies are lost, or an operator interferes. */
 final class OutcomesTest extends Bank {
   private static final Duration BRIEF = Duration.ofSeconds(3);
 

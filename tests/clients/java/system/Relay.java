@@ -95,7 +95,7 @@ final class Relay implements AutoCloseable {
     return frame ? CALLS.getOrDefault(text.charAt(FRAME_HEADER_BYTES), "other") : "other";
   }
 
-  /** The most that one direct connection has carried. */
+  /** The most round trips that one direct connection has carried. */
   int directRoundTrips() {
     return directRoundTrips.get();
   }
@@ -104,7 +104,7 @@ final class Relay implements AutoCloseable {
     directRoundTrips.set(0);
   }
 
-  /** How many it has accepted. */
+  /** The number of accepted connections. */
   int connections() {
     return sockets.size() / 2;
   }

@@ -61,14 +61,14 @@ final class ShortPathTest extends Bank {
   }
 
   @Test
-  void transactionWithoutWorkCallsNobody() throws Exception {
+  void transactionWithoutWorkMakesNoCalls() throws Exception {
     assertEquals(List.of(0, 0, 0, 0), roundTrips());
   }
 
   @Test
   void promotedTransactionNeedsNoAgent() throws Exception {
     connect(options().localFirst(true).promotionTimeout(HANG));
-    // The promotion takes the place of the tag.
+    // The promotion replaces the tag.
     assertReaches(List.of(4, 4, 1, 0), () -> roundTrips(pg, my));
     assertReaches(List.of(List.of("AddBranch", "Commit"), 0), () -> callsOf(tx -> {
       run(pg, insert("r" + serial));

@@ -18,7 +18,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Sessions vote for themselves while PostgreSQL waits for a synchronous standby. */
 final class StandbyTest extends Bank {
-  /** A ticket's evidence. In a request for a branch, "{}" takes the place of the number. */
+  /** A ticket's evidence. In a request for a branch, "{}" replaces the number. */
   private static final Pattern OWN_VOTE = Pattern.compile("xid=\\d");
   private static Path wal;
   private static Process standby;
@@ -61,7 +61,7 @@ final class StandbyTest extends Bank {
     waitUntil("a transaction costs " + expected, () -> cost.call().equals(expected));
   }
 
-  /** The round trips to PostgreSQL, the calls to the leader and the agent, and who has voted. */
+  /** The round trips to PostgreSQL, the calls to the leader and the agent, and the voter. */
   private List<Object> costOf(Callable<?> transaction) throws Exception {
     List.of(relays.get(PG), coordinator, agent).forEach(Relay::takeRequests);
     coordinator.takeReplies();

@@ -21,7 +21,7 @@ import java.util.List;
 import java.util.concurrent.ConcurrentLinkedDeque;
 
 /**
- * The least that a coordinator does for a transaction: a thread reads a byte from a TCP connection,
+ * The minimum work of a coordinator for a transaction: a thread reads a byte from a TCP connection,
  * fsyncs a record, and answers. Requests that arrive together share one fsync.
  */
 final class DecisionLog {
@@ -61,7 +61,7 @@ final class DecisionLog {
   }
 
   /**
-   * Records overwrite the file in a circle, so that an fsync changes no metadata. It is written by
+   * Records overwrite the file cyclically, so that an fsync changes no metadata. It is written by
    * pages, because the kernel may cache a larger write as one unit, and flush all of it each time.
    */
   private void preallocate() throws IOException {

@@ -30,7 +30,7 @@ final class ListenerTest {
 
   private record Delivery(Object event, String id) {}
 
-  /** It knows nothing of Assent. The header __TypeId__ selects the method. */
+  /** It does not use Assent. The header __TypeId__ selects the method. */
   @RabbitListener(queues = "shipping")
   static class Shipping {
     private final BlockingQueue<Delivery> received = new LinkedBlockingQueue<>();

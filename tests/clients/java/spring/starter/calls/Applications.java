@@ -225,7 +225,7 @@ final class Applications {
       return WebClient.create();
     }
 
-    /** One thread, so that a task would see what an earlier one has left behind. */
+    /** One thread, so that a task would see the state left by an earlier one. */
     @Bean
     ThreadPoolTaskExecutor executor() {
       return new ThreadPoolTaskExecutor();
@@ -273,7 +273,7 @@ final class Applications {
     }
   }
 
-  /** Its executor is no bean, and Spring can't extend its class. */
+  /** Its executor is not a bean, and Spring can't extend its class. */
   static class AsyncThreads implements AsyncConfigurer {
     @Override
     public Executor getAsyncExecutor() {

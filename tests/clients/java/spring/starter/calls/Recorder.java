@@ -17,7 +17,7 @@ import java.util.concurrent.Semaphore;
 
 /**
  * A server that describes each request in its response. /302?URL and /307?URL redirect, and /slow
- * waits for a permit. /login sets a cookie, and /length tells whether the body was streamed. It
+ * waits for a permit. /login sets a cookie, and /length reports whether the body was streamed. It
  * joins the transaction of a collected call that it does not redirect, except at /unjoined.
  */
 final class Recorder {

@@ -27,7 +27,7 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 import org.springframework.transaction.support.TransactionTemplate;
 import org.springframework.web.client.RestClient;
 
-/** Which transaction a call belongs to, and calls that outlast a savepoint or a transaction. */
+/** The transaction of a call, and calls that outlive a savepoint or a transaction. */
 final class TasksTest {
   private static final Recorder SERVICE = Applications.LISTED;
   private static final Caller GUARDED = new Caller(Applications.STOCK,

@@ -25,7 +25,7 @@ import org.springframework.web.client.RestClient;
 import org.springframework.web.reactive.function.client.WebClient;
 import reactor.core.publisher.Mono;
 
-/** What a program of 0.4.0 that lists hosts may rely on. */
+/** The behavior that a program of 0.4.0 that lists hosts may rely on. */
 final class WithoutSafeguardsTest {
   private static final ApplicationContext APPLICATION = Applications.UNGUARDED;
   private static final Applications.Methods METHODS =

@@ -9,7 +9,7 @@ import shop.orders.Account;
 
 /**
  * Prints the rates of one-database transactions with plain Spring Boot and with the starter, on one
- * thread. The two take turns, so that a change in the machine's speed affects both.
+ * thread. The two alternate, so that a change in the machine's speed affects both.
  */
 public final class Benchmark {
   private static final Duration WARM_UP = Duration.ofSeconds(38);

@@ -56,7 +56,7 @@ final class HeldJoinsTest {
       }
       assertEquals(1, database.connections());
 
-      // A request without a transaction borrows from the pool itself, past Assent.
+      // A request without a transaction borrows from the pool itself, bypassing Assent.
       caller.transactional(() -> {
         assertTrue(stock.call(caller, () -> stock.shop.item(1).amount--));
         assertEquals(1, stock.shop.stock.queryForObject("SELECT 1", int.class));

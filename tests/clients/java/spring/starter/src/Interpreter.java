@@ -20,15 +20,15 @@ import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionTemplate;
 
-/** Runs a program, and records all that the application can observe. */
+/** Runs a program, and records the behavior that the application can observe. */
 final class Interpreter {
   /** The hooks of service calls run on other threads, so they are not among the events. */
   record Transcript(List<String> events, List<String> serviceHooks, List<Integer> accounts,
       List<Integer> items) {}
 
   /**
-   * Where a step runs. Each service call and each level of suspension has rows of its own, so that
-   * a program never waits for itself.
+   * Where a step runs. Each service call and each level of suspension has its own rows, so that a
+   * program never waits for itself.
    */
   private record Place(Shop shop, boolean inService, int firstRow) {
     Place suspended() {

@@ -21,7 +21,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.transaction.UnexpectedRollbackException;
 
-/** The steps of a called service that share a round trip, or run beside its reply. */
+/** The steps of a called service that share a round trip, or run concurrently with its reply. */
 final class OverlappedCallsTest {
   private static final String TAKE = "UPDATE shop_item SET amount = amount - 1 WHERE id = 0";
   /** The result of each call. Only the FinishJoin of a call with a key contains it. */

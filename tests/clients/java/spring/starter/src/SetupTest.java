@@ -162,7 +162,7 @@ final class SetupTest {
   }
 
   @Test
-  void whatWouldBypassTheTransactionIsRefused() {
+  void setupsThatBypassTheTransactionAreRefused() {
     assertRefused(Shop.on(PG).with(OwnManager.class), "JpaTransactionManager", "Remove it");
     assertRefused(Shop.on(PG).with(FactoryOnItsOwnSource.class), "'factory'", "assent.resources");
     assertRefused(Shop.on(PG).jpa(false).with(TemplateOnItsOwnSource.class), "'reports'");

@@ -330,7 +330,7 @@ final class TransactionsTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void aLostReplyToCommitIsNoRollback(boolean rollsBack) throws Exception {
+  void aLostReplyToCommitIsNotARollback(boolean rollsBack) throws Exception {
     List<Integer> statuses = new ArrayList<>();
     TransactionSynchronization hook = new TransactionSynchronization() {
       @Override

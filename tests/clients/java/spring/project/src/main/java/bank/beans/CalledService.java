@@ -12,7 +12,7 @@ public final class CalledService implements Boundary {
     this.assent = assent;
   }
 
-  /** Waits for the join, and throws what it throws. */
+  /** Waits for the join, and rethrows its exception. */
   @Override
   public void call(Work work) throws Exception {
     String context = assent.current().orElseThrow().context();

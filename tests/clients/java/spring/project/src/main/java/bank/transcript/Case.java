@@ -7,7 +7,7 @@ import org.springframework.jdbc.core.JdbcTemplate;
 
 /** One running case: it writes labelled rows to the table marks, and records events. */
 public final class Case {
-  /** What a case does. */
+  /** The body of a case. */
   @FunctionalInterface
   public interface Body {
     void run(Case c) throws Exception;
@@ -57,7 +57,7 @@ public final class Case {
     events.add(event);
   }
 
-  /** Runs the work, and records what it throws instead of propagating it. */
+  /** Runs the work, and records its exception instead of propagating it. */
   public void catching(Work work) {
     try {
       work.run();
