@@ -5,7 +5,7 @@ project(assent VERSION 0.5.0 LANGUAGES CXX)  # After a change, run tools/version
 
 option(ASSENT_CLIENT_ONLY "Build libassent alone, without what only servers and tests need" OFF)
 if(ASSENT_CLIENT_ONLY OR NOT PROJECT_IS_TOP_LEVEL)
-  # Nothing below this may reach another project: it has settings and tests of its own.
+  # Nothing below this may affect a parent project, which has its own settings and tests.
   set(ASSENT_CLIENT_ONLY ON)
   add_subdirectory(client)
   return()
@@ -31,8 +31,8 @@ option(ASSENT_FUZZ "Build the libFuzzer targets (clang only)" OFF)
 
 find_program(ASSENT_CCACHE ccache)
 if(ASSENT_CCACHE)
-  # With paths relative to this clone, what one clone compiled serves every other. In its depend
-  # mode ccache runs no preprocessor of its own; the sloppiness is what it asks for precompiled headers.
+  # With paths relative to this clone, all clones share cached objects. In depend mode ccache does not run the
+  # preprocessor; it requires the sloppiness setting for precompiled headers.
   set(CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_BASEDIR=${PROJECT_SOURCE_DIR} CCACHE_NOHASHDIR=true
       CCACHE_DEPEND=true CCACHE_SLOPPINESS=pch_defines,time_macros ${ASSENT_CCACHE})
 endif()
@@ -44,11 +44,11 @@ endif()
 
 find_program(ASSENT_LLD ld.lld)
 if(ASSENT_LLD)
-  # Linking some hundred test programs takes a fifth of the time that GNU's ld needs.
+  # Links about a hundred test programs in a fifth of the time that GNU ld needs.
   add_link_options(-fuse-ld=lld)
 endif()
 
-# As Debian's g++ does by itself: a program loads no library that it does not call.
+# As Debian's g++ does by default: a program loads no library that it does not call.
 add_link_options(LINKER:--as-needed)
 
 list(APPEND CMAKE_MODULE_PATH ${PROJECT_SOURCE_DIR}/cmake)

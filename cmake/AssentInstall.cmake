@@ -1,8 +1,8 @@
-# What `cmake --install` puts where, and the Debian packages that `cpack -G DEB` makes of it: one for
-# each component. The target `shipped` builds all of it. libassent is installed by client/library.
+# The layout of `cmake --install`, and the Debian packages that `cpack -G DEB` builds from it: one for each component.
+# The target `shipped` builds all of it. libassent is installed by client/library.
 include(GNUInstallDirs)
 
-# Builds with stop points hold seeded bugs.
+# Builds with stop points contain seeded bugs.
 if(ASSENT_FAILPOINTS)
   install(CODE "message(FATAL_ERROR \"This build is for tests (ASSENT_FAILPOINTS): install a build made with --preset release\")"
           ALL_COMPONENTS)
@@ -22,8 +22,8 @@ configure_file(deploy/debian/gcc-runtime.txt.in shipped/gcc-runtime.txt @ONLY)
 
 add_custom_target(shipped ALL DEPENDS libassent ${runtime})
 
-# assent_install_program(TARGET COMPONENT SECTION): with its manual page and what bash completes, both
-# as the program itself describes its options.
+# assent_install_program(TARGET COMPONENT SECTION): with its manual page and its bash completion, both generated from
+# the program's own description of its options.
 function(assent_install_program target component section)
   get_target_property(name ${target} OUTPUT_NAME)
   if(NOT name)
@@ -46,7 +46,7 @@ function(assent_install_program target component section)
   install(FILES ${completion} DESTINATION ${CMAKE_INSTALL_DATADIR}/bash-completion/completions COMPONENT ${component})
 endfunction()
 
-# assent_install_server(PROGRAM COMPONENT DATA): its unit, its config, and what its package does.
+# assent_install_server(PROGRAM COMPONENT DATA): its unit, its config, and its package's maintainer scripts.
 function(assent_install_server program component data)
   install(CODE "set(program ${program})\ninclude(\"${PROJECT_SOURCE_DIR}/cmake/InstallService.cmake\")"
           COMPONENT ${component})
@@ -98,8 +98,7 @@ set(CPACK_DEBIAN_ASSENT-SERVER_PACKAGE_DEPENDS adduser)
 set(CPACK_DEBIAN_ASSENT-AGENT_PACKAGE_DEPENDS adduser)
 set(CPACK_DEBIAN_ASSENT-SERVER_PACKAGE_RECOMMENDS assentctl)
 set(CPACK_DEBIAN_LIBASSENT-DEV_PACKAGE_SUGGESTS "libpqxx-dev, libmysqlcppconn-dev")
-# The archive holds what the headers of just these versions say. gRPC's CMake files ask for its
-# compiler's plugins, too.
+# The archive depends on the headers of exactly these versions. gRPC's CMake files also require its compiler plugins.
 string(REGEX MATCH "^[0-9]+\\.[0-9]+" grpc_series ${gRPC_VERSION})
 string(REGEX MATCH "^[0-9]+\\.[0-9]+" protobuf_series ${Protobuf_VERSION})
 set(CPACK_DEBIAN_LIBASSENT-DEV_PACKAGE_DEPENDS

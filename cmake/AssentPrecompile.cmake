@@ -1,12 +1,11 @@
-# assent_precompile_headers(): has clang read the headers of other projects, and those that protoc makes, once
-# and not for each unit.
-# It loads from a precompiled header only what a unit uses, so a few large ones serve all targets.
+# assent_precompile_headers(): makes clang parse third-party and protoc-generated headers once instead of for each unit.
+# It loads only the declarations that a unit uses from a precompiled header, so a few large ones serve all targets.
 #
 # A missing #include goes unnoticed here; the presets `clang` and `release` find it.
 include(${CMAKE_CURRENT_LIST_DIR}/AssentTargets.cmake)
 
-# A precompiled header holds the paths of its files. With those of this clone, as CMake's own PRECOMPILE_HEADERS
-# would write them, ccache would serve no other. Ninja, ccache and clang all run in the build directory.
+# A precompiled header holds the paths of its files. With those of this clone, as CMake's own PRECOMPILE_HEADERS would
+# write them, clones could not share ccache entries. Ninja, ccache and clang all run in the build directory.
 set(ASSENT_ANY_BUILD_DIR /proc/self/cwd)
 
 set(ASSENT_HEADERS_OF_ALL
@@ -27,7 +26,7 @@ function(add_precompiled_header name file headers flags)
   separate_arguments(common NATIVE_COMMAND "${CMAKE_CXX_FLAGS}")
   set(generated)
   if(name MATCHES _grpc$)
-    # Under their other name Ninja does not know that it makes them.
+    # Under their other path, Ninja does not know that they are generated.
     get_property(generated TARGET assent_proto PROPERTY SOURCES)
     list(FILTER generated INCLUDE REGEX "\\.pb\\.h$")
   endif()
@@ -47,7 +46,7 @@ function(assent_precompile_headers)
     get_property(options TARGET ${target} PROPERTY COMPILE_OPTIONS)
     get_property(movable TARGET ${target} PROPERTY POSITION_INDEPENDENT_CODE)
     if(movable OR -fno-sanitize=all IN_LIST options)
-      continue()  # clang takes no header that was compiled otherwise than the unit.
+      continue()  # clang rejects a header that was compiled with other flags than the unit.
     endif()
     set(name precompiled)
     set(headers ${ASSENT_HEADERS_OF_ALL})
@@ -57,7 +56,7 @@ function(assent_precompile_headers)
     if(at EQUAL 0 AND (NOT ASSENT_TEST_FLAGS OR ASSENT_TEST_FLAGS IN_LIST options))
       string(APPEND name _tests)
       list(APPEND headers ${ASSENT_HEADERS_OF_TESTS})
-      list(APPEND flags ${ASSENT_TEST_FLAGS} -DGTEST_HAS_PTHREAD=1)  # As its CMake target says.
+      list(APPEND flags ${ASSENT_TEST_FLAGS} -DGTEST_HAS_PTHREAD=1)  # As defined by its CMake target.
     elseif(-O0 IN_LIST options)
       string(APPEND name _unoptimized)
       list(APPEND flags -O0)

@@ -17,7 +17,7 @@ function(assent_compiled_targets variable)
   set(${variable} ${found} PARENT_SCOPE)
 endfunction()
 
-# Sets VARIABLE to whether TARGET links gRPC, by itself or through other targets.
+# Sets VARIABLE to whether TARGET links gRPC, directly or through other targets.
 function(links_grpc target variable)
   set(seen)
   set(left ${target})

@@ -8,11 +8,11 @@
 # A program with tests named Perf... gets a second entry, <name>.perf with the label `perf`, which runs only those.
 # SAMPLE adds the entry <name>.sample with the label `sample`: the tests that CI runs of a program that is too slow as a whole.
 #
-# A test with ONE_THREAD has nothing to show to ThreadSanitizer, and is left out there and in `asan-quick`.
-# One OF_FILES reads files of the repository and runs nothing of the product, so all sanitizers do without it.
+# A test with ONE_THREAD can't have data races, and is omitted under ThreadSanitizer and in `asan-quick`. A test with
+# OF_FILES reads repository files and runs no product code, so all sanitizer builds omit it.
 #
 # `tests/run all` runs unit and db under sanitizers. Without them it runs those that have a second label, too:
-#   unsanitized  all of it: it draws more seeds there, or sanitizers leave it out (OF_FILES implies this)
+#   unsanitized  all tests: they run more seeds there, or sanitizer builds omit them (OF_FILES implies this)
 #   memory       the tests with "Memory" in their names: sanitizers hide how much a process uses
 
 add_library(assent_test_paths STATIC ${PROJECT_SOURCE_DIR}/tests/support/paths.cc)
@@ -26,7 +26,7 @@ add_library(assent_test_main OBJECT ${PROJECT_SOURCE_DIR}/tests/support/leak_roo
 target_include_directories(assent_test_main PRIVATE ${PROJECT_SOURCE_DIR})
 target_link_libraries(assent_test_main PRIVATE GTest::gmock assent::warnings)
 
-# Sanitizers look for faults of memory and threads, which a few stories meet, and cost twenty times.
+# Sanitizers find memory and threading errors, which a few seeds reach, and run twenty times slower.
 set(ASSENT_SEEDS_DIVISOR 1)
 if(CMAKE_CXX_FLAGS MATCHES "-fsanitize")
   set(ASSENT_SEEDS_DIVISOR 10)
@@ -66,7 +66,7 @@ function(assent_test)
     list(APPEND T_LABEL asan_quick)
   endif()
   add_executable(${T_NAME} ${T_SOURCES} $<TARGET_OBJECTS:assent_test_main>)
-  # CMake can't tell the language when all of its sources are another test's objects.
+  # CMake can't determine the language when all of its sources are another test's objects.
   set_target_properties(${T_NAME} PROPERTIES LINKER_LANGUAGE CXX)
   target_include_directories(${T_NAME} PRIVATE ${PROJECT_SOURCE_DIR})
   target_link_libraries(${T_NAME} PRIVATE ${T_LIBS} assent_test_paths GTest::gmock
@@ -95,7 +95,7 @@ function(assent_test)
     set_tests_properties(${T_NAME}.sample PROPERTIES LABELS sample TIMEOUT ${ASSENT_TEST_TIMEOUT} COST ${T_COST})
     list(APPEND T_LABEL sample)
   endif()
-  # Those of one label, for builds that run no others.
+  # A target for the tests of one label, for builds that run no others.
   foreach(label IN LISTS T_LABEL)
     if(NOT TARGET tests_${label})
       add_custom_target(tests_${label})
@@ -107,8 +107,8 @@ function(assent_test)
   endif()
 endfunction()
 
-# assent_chaos_test(NAME <name> SOURCES ... LIBS ... [PROGRAMS ...] [COST seconds] [SAMPLE ...]): the same tests twice, <name>
-# with the label chaos, and <name>_tls with chaos_tls and mutual TLS at every port: they ask
+# assent_chaos_test(NAME <name> SOURCES ... LIBS ... [PROGRAMS ...] [COST seconds] [SAMPLE ...]): the same tests twice,
+# <name> with the label chaos, and <name>_tls with chaos_tls and mutual TLS at every port: they get the mode from
 # tests/support/cluster/doors_under_test.h.
 function(assent_chaos_test)
   cmake_parse_arguments(T "" "NAME;COST" "SOURCES;LIBS;PROGRAMS;SAMPLE" ${ARGN})

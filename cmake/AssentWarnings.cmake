@@ -1,4 +1,4 @@
-# Warnings for our own code; generated and packaged code is left alone. They are errors only with
+# Warnings for our own code; generated and packaged code is exempt. They are errors only with
 # ASSENT_WERROR: a new warning of a newer compiler or library must not fail a user's build.
 add_library(assent_warnings INTERFACE)
 add_library(assent::warnings ALIAS assent_warnings)
@@ -13,8 +13,8 @@ else()
   # g++ reports fields with default initialisers that a designated initialiser leaves out.
   target_compile_options(assent_warnings INTERFACE -Wno-missing-field-initializers)
   if(ASSENT_JOIN OR CMAKE_CXX_FLAGS MATCHES "-fsanitize")
-    # Its documentation warns of false alarms with sanitizers, and std::variant raises them there and
-    # where much is inlined.
+    # Its documentation warns of false positives with sanitizers, and std::variant raises them there
+    # and with heavy inlining.
     target_compile_options(assent_warnings INTERFACE -Wno-maybe-uninitialized)
   endif()
 endif()

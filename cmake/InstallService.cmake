@@ -1,9 +1,9 @@
-# Run by `cmake --install` and cpack, since only then is it known where: the systemd unit of `program`, and
-# its config. Beside /usr that is in /etc, with any other prefix in an etc of its own. A config that is
-# there already is somebody's work, and stays.
+# Installs the systemd unit of `program` and its config. `cmake --install` and cpack run it, because only
+# they know the prefix. The config goes to /etc with the prefix /usr, and otherwise to etc below the prefix.
+# An existing config is kept.
 set(etc "${CMAKE_INSTALL_PREFIX}/etc")
-set(in_unit "/usr/bin/" "${CMAKE_INSTALL_PREFIX}/bin/" "/etc/assent/" "${etc}/assent/")  # What becomes what.
-if(CMAKE_INSTALL_PREFIX MATCHES "^(.*)/usr$")  # cpack's is in a folder that becomes the root.
+set(in_unit "/usr/bin/" "${CMAKE_INSTALL_PREFIX}/bin/" "/etc/assent/" "${etc}/assent/")  # Pairs: old, new.
+if(CMAKE_INSTALL_PREFIX MATCHES "^(.*)/usr$")  # cpack stages the files in a folder that becomes the root.
   set(etc "${CMAKE_MATCH_1}/etc")
   set(in_unit)
 endif()

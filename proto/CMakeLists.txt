@@ -1,5 +1,4 @@
-# proto: everything that crosses a wire or goes to disk. Generated code is compiled without
-# sanitizers and without our warnings.
+# proto: all network and on-disk formats. Generated code is compiled without sanitizers and without our warnings.
 function(proto_library name)
   list(TRANSFORM ARGN REPLACE "(.+)" "${CMAKE_CURRENT_SOURCE_DIR}/\\1.proto" OUTPUT_VARIABLE files)
   add_library(assent_${name} STATIC ${files})
@@ -17,4 +16,4 @@ set(protos common history inspection operator_act outbox status_details transact
 list(TRANSFORM protos PREPEND assent/v1/)
 proto_library(proto ${protos})
 proto_library(direct_proto assent/v1/direct)  # For base/direct.
-proto_library(etcd_proto etcd/rpc)  # What etcd speaks, for txlog/etcd.
+proto_library(etcd_proto etcd/rpc)  # etcd's API, for txlog/etcd.

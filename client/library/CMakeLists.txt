@@ -73,7 +73,7 @@ target_sources(libassent PRIVATE ${generated})
 set_target_properties(libassent PROPERTIES OUTPUT_NAME assent EXPORT_NAME client
   CXX_STANDARD 23 CXX_EXTENSIONS OFF CXX_SCAN_FOR_MODULES OFF
   POSITION_INDEPENDENT_CODE ON  # It may become part of a shared library.
-  EXPORT_COMPILE_COMMANDS ${ASSENT_CLIENT_ONLY})  # Elsewhere linters know the sources by their rooms.
+  EXPORT_COMPILE_COMMANDS ${ASSENT_CLIENT_ONLY})  # In other builds, linters see these sources in their own modules.
 target_compile_features(libassent PUBLIC cxx_std_20)  # Existing programs compile the headers as C++20.
 target_include_directories(libassent
   PUBLIC $<BUILD_INTERFACE:${include_dir}> $<INSTALL_INTERFACE:include/assent>
@@ -87,7 +87,7 @@ if(ASSENT_CLIENT_ONLY)
   include(${CMAKE_CURRENT_SOURCE_DIR}/assent-drivers.cmake)
 endif()
 
-# A project that takes this into its own build installs what it likes; builds with stop points are for tests.
+# A parent project decides which files to install. Builds with stop points are only for tests.
 if(NOT PROJECT_IS_TOP_LEVEL OR ASSENT_FAILPOINTS)
   set_target_properties(libassent PROPERTIES EXCLUDE_FROM_ALL ON)
   return()

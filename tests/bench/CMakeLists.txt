@@ -1,4 +1,4 @@
-# tests/bench: what a transaction costs beside the same work by hand. tests/bench/transfer runs it.
+# tests/bench: the cost of a transaction compared with hand-written XA. tests/bench/transfer runs it.
 if(NOT TARGET assent::client)
   return()
 endif()
@@ -30,7 +30,7 @@ add_executable(assent_distance network/distance_main.cc network/distance.cc netw
 set_target_properties(assent_distance PROPERTIES OUTPUT_NAME assent-distance)
 target_link_libraries(assent_distance PRIVATE assent::test_support assent::warnings)
 
-# What calls and links cost, without databases.
+# The cost of calls and links, without databases.
 add_library(assent_test_wire_agent STATIC network/wire_agent.cc)
 add_library(assent::test_wire_agent ALIAS assent_test_wire_agent)
 target_include_directories(assent_test_wire_agent PUBLIC ${PROJECT_SOURCE_DIR})
@@ -42,7 +42,7 @@ target_link_libraries(assent_wire_bench
   PRIVATE assent_bench_lib assent::test_wire_agent assent::coordinator_server assent::options assent::warnings)
 add_dependencies(assent_wire_bench assentd)
 
-# How fast the replicated log is, beside the disk and etcd. tests/bench/log runs it.
+# The speed of the replicated log, compared with the disk and etcd. tests/bench/log runs it.
 add_library(assent_bench_proto STATIC log_bench.proto)
 target_link_libraries(assent_bench_proto PUBLIC gRPC::grpc++ protobuf::libprotobuf)
 target_include_directories(assent_bench_proto SYSTEM PUBLIC ${CMAKE_CURRENT_BINARY_DIR})

@@ -2,8 +2,8 @@ if(ASSENT_GRPC AND ASSENT_FAILPOINTS)
   add_library(assent_walk OBJECT walk.cc walk_test.cc)
   target_link_libraries(assent_walk PUBLIC assent::test_scrape assent::client assent::proto assent::rpc
     assent::test_support GTest::gmock PRIVATE assent::warnings)
-  # One walk, many ways to it: `stretches` is the filter that chooses among those of walk_test.cc.
-  # The log is Raft's, or with a fifth argument etcd's.
+  # One crash-point test in several configurations: `stretches` is the filter that selects cases of walk_test.cc. The
+  # log engine is Raft, or etcd if there is a fifth argument.
   function(walk NAME LABEL SERVER STRETCHES)
     set(engine raft)
     if(ARGC GREATER 4)
@@ -16,13 +16,13 @@ if(ASSENT_GRPC AND ASSENT_FAILPOINTS)
 
   walk(chaos_sample_two_phase default mariadb SampleTwoPhase/*)
   walk(chaos_sample_three_phase default mariadb SampleThreePhase/*)
-  # Everyday: half of the stretches plain, the others with TLS. Two of each kind of walk, each with
-  # its part of the steps, so that it can use both cores.
+  # Regular run: half of the cases in plaintext, the others with TLS. Each configuration has two entries that split the
+  # steps, so that it can use both cores.
   walk(chaos_walk_coordinator chaos mariadb Coordinator/*:CoordinatorTls/*)
   walk(chaos_walk_agents chaos mariadb Agents/*:AgentsTls/*)
   assent_test(NAME chaos_leaderless LABEL chaos SOURCES leaderless_test.cc SAMPLE Each/LeaderlessTest.AgentsEndIt/AfterPreCommit
     LIBS assent::test_bank PROGRAMS assentd assent_agent)
-  # Three-phase commits, all of the walk on both engines.
+  # Three-phase commit: all cases on both engines.
   foreach(killed coordinator postgres_agent mariadb_agent postgres mariadb)
     walk(chaos_walk_three_phase_${killed} chaos mariadb ThreePhase/*__kill_${killed})
     walk(chaos_walk_etcd_three_phase_${killed} chaos mariadb ThreePhase/*__kill_${killed} etcd)
@@ -30,7 +30,7 @@ if(ASSENT_GRPC AND ASSENT_FAILPOINTS)
   # All of them with TLS.
   walk(chaos_walk_coordinator_tls chaos_tls mariadb Coordinator*Tls/*)
   walk(chaos_walk_agents_tls chaos_tls mariadb Agents*Tls/*)
-  # The half that is walked plain neither everyday nor above.
+  # The half that runs in plaintext neither in the regular run nor above.
   walk(chaos_walk_coordinator_rest chaos_rest mariadb CoordinatorRest/*)
   walk(chaos_walk_agents_rest chaos_rest mariadb AgentsRest/*)
   # The cases that differ on MySQL: its agent stops, and one of the two is killed.

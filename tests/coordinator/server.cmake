@@ -35,7 +35,7 @@ if(TARGET assent::coordinator_server)
             server/server_options_test.cc
             offline/server_restore_test.cc offline/stopped_node_test.cc)
 
-  # HTTP and TLS come from libraries that ThreadSanitizer can't see into.
+  # HTTP and TLS come from libraries that ThreadSanitizer does not instrument.
   assent_test(NAME tracing_test LABEL unit LIBS assent::test_doc_page assent::test_span_collector assent::tracing
     SOURCES tracing/collector_test.cc tracing/export_settings_test.cc tracing/span_exporter_test.cc tracing/spans_test.cc)
 endif()

@@ -5,7 +5,8 @@ if(TARGET assent::client)
     LIBS assent::test_support assent::mariadb_under_test
     SOURCES examples_fixture.cc first_programs_test.cc own_drivers_test.cc two_services_test.cc
     PROGRAMS ${programs})
-  # Drivers of other languages meet MySQL's own ways to log in, and its detached branches.
+  # Drivers of other languages are tested with MySQL's authentication methods, and its detached
+  # branches.
   assent_test(NAME examples_mysql_test LABEL examples
     LIBS assent::test_support assent::mysql_under_test
     SOURCES examples_fixture.cc own_drivers_test.cc PROGRAMS ${programs})

@@ -1,4 +1,4 @@
-# Decoders of bytes that we did not just write. A finding is kept: its bytes become a test case.
+# Fuzzers for the decoders of external input. The input of each finding becomes a test case.
 #   build/fuzz/bin/segment_fuzz -max_total_time=60 tests/testdata/txlog/v1-group
 assent_fuzz(NAME backup_fuzz SOURCES backup_fuzz.cc LIBS assent::backup)
 assent_fuzz(NAME ids_fuzz SOURCES ids_fuzz.cc LIBS assent::base)

@@ -1,5 +1,5 @@
-# Included by a project that fetches Assent, at its project(): what CMake goes by must be the same at its end, and
-# the library asks for nothing of what only servers and tests need.
+# Included at the project() call of a project that fetches Assent. CMake's global settings must be unchanged at its end,
+# and the library must not require the dependencies of servers and tests.
 set(watched BUILD_TESTING CMAKE_CXX_EXTENSIONS CMAKE_CXX_FLAGS CMAKE_CXX_STANDARD CMAKE_CXX_COMPILER_LAUNCHER
     CMAKE_EXPORT_COMPILE_COMMANDS CMAKE_MODULE_PATH CMAKE_RUNTIME_OUTPUT_DIRECTORY)
 foreach(name IN LISTS watched)

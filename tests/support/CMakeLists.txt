@@ -12,12 +12,12 @@ target_link_libraries(assent_test_support
   PUBLIC assent::base
   PRIVATE assent::certs PkgConfig::LIBPQXX PkgConfig::LIBMARIADB assent_test_paths assent::warnings)
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_FLAGS MATCHES "-O2")
-  # There g++ takes the maps of DeploymentOptions, given in braces, for uninitialized.
+  # There g++ wrongly reports the brace-initialized maps of DeploymentOptions as uninitialized.
   target_compile_options(assent_test_support INTERFACE -Wno-maybe-uninitialized)
   # It also wrongly reports the destruction of a temporary vector in EtcdServers::Leader.
   target_compile_options(assent_test_support PRIVATE -Wno-free-nonheap-object)
 endif()
-# Reads what servers expose; tests alone pay for an HTTP client.
+# Reads the servers' HTTP endpoints. Separate, so that only tests link an HTTP client.
 add_library(assent_test_scrape STATIC cluster/leader.cc monitoring/scrape.cc)
 add_library(assent::test_scrape ALIAS assent_test_scrape)
 target_link_libraries(assent_test_scrape PUBLIC assent::test_support
@@ -60,7 +60,7 @@ foreach(doors IN ITEMS plain tls)
   target_link_libraries(assent_${doors}_doors PRIVATE assent::warnings)
 endforeach()
 
-# The walk links one of the two; see cluster/engine_under_test.h.
+# The crash-point test links one of the two; see cluster/engine_under_test.h.
 foreach(engine IN ITEMS raft etcd)
   add_library(assent_on_${engine} STATIC cluster/on_${engine}.cc)
   add_library(assent::on_${engine} ALIAS assent_on_${engine})
@@ -74,7 +74,7 @@ target_link_libraries(assent_test_certificate PUBLIC OpenSSL::Crypto PRIVATE ass
 
 assent_test(NAME scrape_test LABEL unit LIBS assent::test_scrape SOURCES monitoring/scrape_test.cc)
 
-# In the place of OpenTelemetry's collector.
+# A stand-in for the OpenTelemetry collector.
 add_library(assent_test_span_collector STATIC monitoring/span_collector.cc)
 add_library(assent::test_span_collector ALIAS assent_test_span_collector)
 target_link_libraries(assent_test_span_collector

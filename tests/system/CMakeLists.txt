@@ -188,7 +188,7 @@ if(ASSENT_GRPC)
     LIBS assent::test_manifests assent::test_scrape assent::test_doc_page assent::client
     PROGRAMS ${programs})
 
-  # docs/guides/databases.md, with either beside PostgreSQL.
+  # docs/guides/databases.md, with either database next to PostgreSQL.
   assent_test(NAME databases_doc_test LABEL db
     SOURCES databases/databases_doc_test.cc databases/managed_databases_test.cc
     LIBS assent::mariadb_under_test assent::test_doc_page assent::pqxx assent::mysqlcppconn
