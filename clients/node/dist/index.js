@@ -34,7 +34,7 @@ var __importStar = (this && this.__importStar) || (function () {
 })();
 Object.defineProperty(exports, "__esModule", { value: true });
 exports.UnknownOutcomeError = exports.StatementError = exports.AtomicityViolatedError = exports.AssentError = exports.AbortedError = exports.outside = exports.nestAdapter = exports.decimal = exports.currentTransaction = exports.Client = exports.acknowledge = void 0;
-// What `import ... from 'assent'` gives.
+// The public exports of the package.
 const client_js_1 = require("./client.js");
 const copies_js_1 = require("./values/copies.js");
 const calls = __importStar(require("./integrations/calls/acknowledge.js"));

@@ -1,2 +1,3 @@
-// The same for ES modules: one copy of the code, so that `instanceof` works whoever imported it.
+// The entry point for ES modules. It re-exports the CommonJS code, so that `instanceof` works across both module
+// systems.
 export * from './index.js';

@@ -1,4 +1,4 @@
-// What `import ... from 'assent'` gives.
+// The public exports of the package.
 import {Client as OwnClient} from './client.js';
 import {shareAmongCopies} from './values/copies.js';
 import * as calls from './integrations/calls/acknowledge.js';

@@ -1,4 +1,4 @@
-// Puts the manual and the licence, which the repository keeps once, into the package that npm is about to pack.
+// Copies the repository's manual and licence into the package before npm packs it.
 import {copyFileSync, readFileSync, writeFileSync} from 'node:fs';
 
 const root = new URL('../../../', import.meta.url);

@@ -13,7 +13,7 @@ const CALLS = {
   BatchService: ['Batch'],
   DirectService: ['Offer'],
 };
-// Not named by any call: they travel with errors, or on direct connections.
+// No call names these messages: they are sent with errors, or on direct connections.
 const DETAILS = ['StatusDetails', 'ErrorDetail', 'DirectError', 'ClientCall', 'ClientAnswer'];
 const FILES = ['transaction_service', 'branch_service', 'admin_service', 'lock_service', 'batch_service', 'direct',
   'status_details'];

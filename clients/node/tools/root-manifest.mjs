@@ -1,5 +1,5 @@
-// Prints the package.json that stands at the root of the repository: npm looks for it there when it installs from
-// a git URL. It describes the same package as ours, from one level up.
+// Prints the package.json of the repository's root, which npm reads when it installs from a git URL. It describes the
+// same package as clients/node/package.json, with paths relative to the root.
 import {readFileSync} from 'node:fs';
 
 const HERE = 'clients/node';
@@ -7,7 +7,7 @@ const fromRoot = (value) => typeof value === 'string' ? value.replace(/^\.\//, `
   Object.fromEntries(Object.entries(value).map(([key, inner]) => [key, fromRoot(inner)]));
 
 const manifest = JSON.parse(readFileSync(new URL('../package.json', import.meta.url), 'utf8'));
-// What npm gets there is built already (dist is committed), so that nothing has to run.
+// dist is committed, so an installation from git needs no build step.
 const {scripts: _scripts, devDependencies: _devDependencies, ...rest} = manifest;
 const {main, types, exports: exported, files} = manifest;
 console.log(JSON.stringify({

@@ -9,11 +9,11 @@ export interface ResourceStatement extends BatchStatement {
     resource: string;
 }
 export interface BatchOptions extends Pick<BeginOptions, 'label' | 'clientKey' | 'timeoutMs' | 'protocol' | 'traceparent'> {
-    /** In every database. Default: the database's own. */
+    /** The isolation level in every database. Default: each database's default. */
     isolation?: Isolation;
     /** No new attempt starts after this time. Default: 30 s. */
     retryForMs?: number;
-    /** Once the batch was sent it only cancels the wait, with UnknownOutcomeError. */
+    /** After the batch was sent, it cancels only the wait, with UnknownOutcomeError. */
     signal?: AbortSignal;
 }
 export declare class BatchCall {

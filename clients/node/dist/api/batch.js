@@ -51,7 +51,7 @@ class BatchCall {
     request;
     signal;
     traceparent;
-    /** A try got no answer, so it may have committed or may still do so. No later refusal or abort disproves that. */
+    /** An attempt got no reply, so it may have committed or may still do so. No later refusal or abort disproves that. */
     #lost = false;
     constructor(links, request, signal, traceparent) {
         this.links = links;

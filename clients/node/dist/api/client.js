@@ -100,7 +100,7 @@ class CoreClient {
             }
             catch (thrown) {
                 const error = await tx.giveUp(thrown);
-                // A function that has committed by hand must not run again.
+                // A function that has committed manually must not run again.
                 if (tx.commitSent || error instanceof errors_js_1.AtomicityViolatedError)
                     return { error, transient: false };
                 const transient = isRetryableAbort(error) || (0, driver_errors_js_1.isTransientError)('STATEMENT', error) ||
@@ -111,7 +111,7 @@ class CoreClient {
             return { result };
         }
         catch (error) {
-            // Without a transaction it was a pool that had no connection to lend.
+            // Without a transaction, the error comes from a pool that could not provide a connection.
             const transient = isRetryableAbort(error) || (!tx && (0, driver_errors_js_1.causesOf)(error).some(driver_errors_js_1.isTransientConnectError));
             return { error, transient, notBegun: !tx };
         }
@@ -182,7 +182,7 @@ class CoreClient {
         try {
             await reports.flush(); // The leader learns of a one-phase commit from its report.
             const { reply, failure } = await coordinators.call(messages_js_1.Get, { gtrid }, {
-                // While a group chooses its leader, nobody has the answer.
+                // During a leader election, no node can report the outcome.
                 giveUp: new time_js_1.Deadline(Math.max(waitMs, beginForMs)),
                 settled: ({ transaction }) => waitMs === 0 || (0, outcome_js_1.wordOf)(transaction?.outcome ?? 'UNKNOWN') !== 'UNKNOWN',
                 signal,

@@ -24,7 +24,7 @@ const service_settings_js_1 = require("../values/service-settings.js");
 const time_js_1 = require("../values/time.js");
 const warnings_js_1 = require("../values/warnings.js");
 const worker_js_1 = require("../values/worker.js");
-// The longest wait for one answer. Commit may take prepare_timeout and apply_wait of the coordinator: 10 s and 5 s.
+// The timeout of one attempt. Commit may take prepare_timeout and apply_wait of the coordinator: 10 s and 5 s.
 const TRY_TIMEOUT_MS = 20_000;
 const CLIENT_OPTIONS = {
     coordinators: 'any', agents: 'any', tls: 'any', dates: 'any', beginForMs: 'any', commitForMs: 'any',

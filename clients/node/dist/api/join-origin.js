@@ -2,9 +2,9 @@
 Object.defineProperty(exports, "__esModule", { value: true });
 exports.originOf = originOf;
 exports.compareOrigins = compareOrigins;
-// Tells the retry of a keyed join from another service's request with the same key. The leader can't, if a service has
-// no name, and a default fingerprint would differ from that of a replica of 0.4.0. The first join therefore stores its
-// origin after its result, where 0.4.0 does not look.
+// Distinguishes the retry of a keyed join from another service's request with the same key. The leader cannot if a
+// service has no name, and a default fingerprint would differ from that of a replica of 0.4.0. The first join therefore
+// stores its origin after its result, where 0.4.0 ignores it.
 const node_crypto_1 = require("node:crypto");
 const node_fs_1 = require("node:fs");
 const node_path_1 = require("node:path");

@@ -16,7 +16,7 @@ export interface JoinOptions<Own extends Connections = Connections> {
     /** Receives the value of the response's header `assent-receipt`, before the join returns or throws. */
     onReceipt?: ((receipt: string) => unknown) | undefined;
 }
-/** What a scope or the middleware adds to a join. */
+/** The settings that a scope or the middleware adds to a join. */
 export interface JoinStyle<T> {
     /** With safeguards, its sessions stay open for the transaction's next call. */
     readonly parks?: boolean;
@@ -25,7 +25,7 @@ export interface JoinStyle<T> {
     readonly handler?: unknown;
     /** The header Host of the middleware's request. */
     readonly host?: string | undefined;
-    /** Has another worker of this server handle the request. */
+    /** Forwards the request to another worker of this server. */
     readonly passOn?: (holder: string, forMs: number) => Promise<T>;
 }
 type Work<T, Own extends Connections> = (tx: Transaction<Own>) => T | PromiseLike<T>;

@@ -1,7 +1,7 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
 exports.join = join;
-// Runs a function as a join: work in a caller's transaction that counts whole or not at all.
+// Runs a function as a join: work in a caller's transaction that commits completely or not at all.
 const node_crypto_1 = require("node:crypto");
 const node_path_1 = require("node:path");
 const connections_js_1 = require("../branch/connections.js");

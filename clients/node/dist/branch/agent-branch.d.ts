@@ -15,7 +15,7 @@ export interface BranchOptions {
 export interface Work {
     readonly sql: string;
     readonly parameters: readonly unknown[];
-    /** A failure undoes this statement alone, and the transaction lives on. */
+    /** A failure undoes only this statement, and the transaction continues. */
     readonly keepOnError?: boolean | undefined;
 }
 /** A statement that depends on the kind of database. */
@@ -28,13 +28,13 @@ export declare class AgentBranch {
     readonly links: Links;
     readonly nextOpenId: () => string;
     constructor(resource: string, options: BranchOptions, state: SharedState, links: Links, nextOpenId: () => string);
-    /** Opens it, unless it is. */
+    /** Opens the branch, unless it is already open. */
     open(): Promise<void>;
-    /** Runs statements in one call; the first call is Open. `last`: it is the last work here, and the
-     * agent prepares at once. */
+    /** Runs statements in one call; the first call is Open. `last`: no further statements follow, so the agent prepares
+     * the branch immediately. */
     run(works: readonly (Work | WorkByKind)[], last: boolean): Promise<StatementResult[]>;
-    /** The rows as the database gives them, with their columns. Whoever stops early lets the rest be read
-     * and dropped. It is not repeated: after a lost answer the transaction can only roll back. */
+    /** Yields rows as they arrive, with their columns. If the caller stops early, the remaining rows are read and
+     * discarded. The call is not retried: after a lost reply the transaction can only roll back. */
     stream(work: Work): AsyncGenerator<Part, void, void>;
 }
 export interface Part {

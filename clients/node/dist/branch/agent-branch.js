@@ -1,8 +1,7 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
 exports.AgentBranch = void 0;
-// Work in one database on a session that its agent holds. Calls run one after another, in the order in
-// which they were made.
+// A branch on a database session that an agent holds. Calls run one at a time, in the order of submission.
 const messages_js_1 = require("../generated/messages.js");
 const agents_js_1 = require("../transport/agents.js");
 const channel_js_1 = require("../transport/channel.js");
@@ -28,11 +27,11 @@ class AgentBranch {
     state;
     links;
     nextOpenId;
-    #gid; // Set: it is open.
-    #seq = 0; // Of the last call that ran statements.
+    #gid; // Set once the branch is open.
+    #seq = 0; // The sequence number of the last call that ran statements.
     #prepared = false;
     #last = Promise.resolve();
-    #agent; // The one that has opened it.
+    #agent; // The agent that opened the branch.
     constructor(resource, options, state, links, nextOpenId) {
         this.resource = resource;
         this.options = options;
@@ -41,15 +40,15 @@ class AgentBranch {
         this.nextOpenId = nextOpenId;
         check(options);
     }
-    /** Opens it, unless it is. */
+    /** Opens the branch, unless it is already open. */
     open() {
         return this.#inTurn(async () => {
             if (this.#gid === undefined)
                 await this.#open([], false);
         });
     }
-    /** Runs statements in one call; the first call is Open. `last`: it is the last work here, and the
-     * agent prepares at once. */
+    /** Runs statements in one call; the first call is Open. `last`: no further statements follow, so the agent prepares
+     * the branch immediately. */
     run(works, last) {
         return this.#inTurn(async () => {
             const statements = [];
@@ -72,8 +71,8 @@ class AgentBranch {
             return results;
         });
     }
-    /** The rows as the database gives them, with their columns. Whoever stops early lets the rest be read
-     * and dropped. It is not repeated: after a lost answer the transaction can only roll back. */
+    /** Yields rows as they arrive, with their columns. If the caller stops early, the remaining rows are read and
+     * discarded. The call is not retried: after a lost reply the transaction can only roll back. */
     async *stream(work) {
         let leave = () => undefined;
         await new Promise((enter, refuse) => {
@@ -118,7 +117,7 @@ class AgentBranch {
             }
             catch (error) {
                 if (end)
-                    return undefined; // The result is whole, whatever becomes of the call's own end.
+                    return undefined; // The result is complete, regardless of the call's final status.
                 if (!(0, coordinators_js_1.isServiceError)(error))
                     throw this.#interrupted(error);
                 const failure = (0, failure_js_1.toFailure)(error, `ExecuteStream on ${this.resource} at agent ${channel.endpoint}`);
@@ -135,7 +134,7 @@ class AgentBranch {
             }
         }
         finally {
-            // Of a loop that was left early.
+            // Drains the stream if the caller left the loop early.
             while (!end && !this.state.doomed && !this.state.signal.aborted && await next())
                 continue;
         }
@@ -156,7 +155,7 @@ class AgentBranch {
     }
     async #isPostgres() {
         const { kinds } = this.links;
-        // An agent that does not serve the resource says so best.
+        // Opening the branch first gives the clearest error if the agent does not serve the resource.
         if (!kinds.knows(this.resource) && this.#gid === undefined)
             await this.#open([], false);
         return kinds.isPostgres(this.resource, this.state.gtrid);
@@ -208,7 +207,7 @@ class AgentBranch {
             this.state.doom(dooms, error);
         return error;
     }
-    /** What the caller's signal ended may have been done. */
+    /** A call that the caller's signal interrupted may have taken effect. */
     #interrupted(error) {
         if (!(error instanceof time_js_1.Interrupted))
             return error;

@@ -1,7 +1,7 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
 exports.CallAccount = exports.CollectedCall = exports.CALLS_MAX = void 0;
-// What a caller has seen of its collected calls (docs/internals/resumed-joins.md, Receipts).
+// A caller's record of its collected calls (docs/internals/resumed-joins.md, Receipts).
 const node_crypto_1 = require("node:crypto");
 const time_js_1 = require("../values/time.js");
 /** The coordinator's limit for each list of an account. */

@@ -34,7 +34,7 @@ export declare const alreadyInTransaction: (resource: string) => AssentError;
 export declare const isFramework: (source: Connectable, pool: Pool | undefined) => boolean;
 export declare const needsScope: (resource: string) => AssentError;
 export declare function checkConnections(connections: object | undefined): void;
-/** A connection for the time of one transaction. */
+/** A connection that is held for the duration of one transaction. */
 export declare class Held {
     #private;
     readonly source: Connectable;
@@ -49,9 +49,9 @@ export declare class Held {
     get canBeginLater(): boolean;
     static take(resource: string, source: Connectable, pool: Pool | undefined, waitMs: number, signal?: Signal, identifies?: 'now' | 'later'): Promise<Held>;
     get closed(): boolean;
-    /** Costs one query for each connection, which a local transaction must not pay. */
+    /** Costs one query for each connection, so local transactions skip it. */
     identify(waitMs: number, signal?: Signal): Promise<void>;
-    /** Returns what the application works with. */
+    /** Returns the connection object that the application uses. */
     lend(guard: Guard, source: Connectable): object;
     /** From now on, calls that are made directly on the connection go to its guard. */
     admit(guard: Guard): void;
@@ -59,7 +59,7 @@ export declare class Held {
     within<T>(send: () => Promise<T>, ms: number, signal?: Signal): Promise<T>;
     /** Closes the connection while a statement is running. */
     interrupt(): void;
-    /** It may still stand in the transaction, so nobody must get it. */
+    /** Closes a connection that may still be in the transaction, so that it is not reused. */
     close(): void;
     /** Returns the connection to its pool or its owner. Never throws. */
     release(): void;

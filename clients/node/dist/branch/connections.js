@@ -46,7 +46,7 @@ function checkConnections(connections) {
 const GRACE_MS = 1000;
 const unresponsive = (signal) => signal?.aborted ? signal.reason :
     Object.assign(new Error('the database did not respond, and the connection was closed'), { code: 'ETIMEDOUT' });
-/** A connection for the time of one transaction. */
+/** A connection that is held for the duration of one transaction. */
 class Held {
     source;
     driver;
@@ -119,12 +119,12 @@ class Held {
         return held;
     }
     get closed() { return this.#closed; }
-    /** Costs one query for each connection, which a local transaction must not pay. */
+    /** Costs one query for each connection, so local transactions skip it. */
     async identify(waitMs, signal) {
         this.session = session_js_1.Session.known(this.driver) ??
             await this.within(() => session_js_1.Session.identify(this.driver), waitMs + agents_js_1.DEADLINE_SLACK_MS, signal);
     }
-    /** Returns what the application works with. */
+    /** Returns the connection object that the application uses. */
     lend(guard, source) {
         const { connection } = this.driver;
         this.#guard ??= guard;
@@ -184,7 +184,7 @@ class Held {
             this.driver.cancel?.();
         this.close();
     }
-    /** It may still stand in the transaction, so nobody must get it. */
+    /** Closes a connection that may still be in the transaction, so that it is not reused. */
     close() {
         if (!this.#closed)
             (0, scope_js_1.outside)(() => this.driver.close()).catch(patch_js_1.ignore);

@@ -23,7 +23,7 @@ export interface Holding {
         };
         readonly resource: string;
     }>;
-    /** One for each join. It resolves when the leader was told that its branches are finished or released. */
+    /** One for each join. It resolves when its branches have been reported to the leader as finished or released. */
     readonly running: Set<Promise<void>>;
 }
 /** The support for attached and enlisted sources, which the members of a scope do not use. */
@@ -67,7 +67,7 @@ export interface Links extends Enlisting {
     readonly promoteForMs: number;
     readonly commitForMs: number;
 }
-/** Which kind of database each resource is, as the coordinators have heard of its agent. */
+/** The database kind of each resource, as its agent reported it to the coordinators. */
 export declare class Kinds {
     #private;
     readonly coordinators: Coordinators;

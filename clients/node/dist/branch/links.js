@@ -1,12 +1,12 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
 exports.Kinds = void 0;
-// What all transactions of a client share.
+// The state that all transactions of a client share.
 const messages_js_1 = require("../generated/messages.js");
 const failure_js_1 = require("../transport/failure.js");
 const errors_js_1 = require("../values/errors.js");
 const time_js_1 = require("../values/time.js");
-/** Which kind of database each resource is, as the coordinators have heard of its agent. */
+/** The database kind of each resource, as its agent reported it to the coordinators. */
 class Kinds {
     coordinators;
     #kinds = new Map();

@@ -4,7 +4,8 @@ exports.FrameworkStatements = exports.isResourceName = exports.isInterruption = 
 exports.checkResourceName = checkResourceName;
 exports.localTransaction = localTransaction;
 exports.fillIn = fillIn;
-// The SQL of a transaction that no coordinator knows yet, and of its promotion (docs/internals/promotion.md).
+// The SQL of a transaction that is not yet registered with a coordinator, and of its promotion
+// (docs/internals/promotion.md).
 const node_crypto_1 = require("node:crypto");
 const driver_errors_js_1 = require("../drivers/driver-errors.js");
 const messages_js_1 = require("../generated/messages.js");

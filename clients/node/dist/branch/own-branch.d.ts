@@ -40,13 +40,13 @@ export declare class OwnBranch implements Branch {
     constructor(state: SharedState, resource: string, branch: Registered | Register, held: Held, makeGuard: MakeGuard, modes?: Modes);
     get finisher(): Finisher;
     get postgres(): boolean;
-    /** No coordinator knows it. */
+    /** The transaction is not registered with a coordinator. */
     get local(): boolean;
     get staysReadOnly(): boolean;
     get plain(): boolean;
     get serializable(): boolean;
     get begun(): boolean;
-    /** The database may hold work of it. */
+    /** The database may hold work of this branch. */
     get live(): boolean;
     /** A closed connection does not count: it may have refused a statement without the guard's knowledge. */
     get unused(): boolean;
@@ -78,9 +78,9 @@ export declare class OwnBranch implements Branch {
     admit(): void;
     /** A local transaction may have no deadline until it is promoted. */
     watchDeadline(): void;
-    /** Ends it as the outcome says. True: it was committed here. */
+    /** Commits or rolls back the branch according to the outcome. True: this client committed it. */
     finish(outcome: OutcomeWord): Promise<boolean>;
-    /** Gives the connection back; or closes it, where the branch may still live on it. */
+    /** Releases the connection, or closes it if it may still hold the branch. */
     leave(): void;
 }
 export {};

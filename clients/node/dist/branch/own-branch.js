@@ -61,13 +61,13 @@ class OwnBranch {
     }
     get finisher() { return this.branch.finisher ?? 'APP'; }
     get postgres() { return this.#sql.postgres; }
-    /** No coordinator knows it. */
+    /** The transaction is not registered with a coordinator. */
     get local() { return this.#register !== undefined && this.branch.gid === ''; }
     get staysReadOnly() { return this.local && this.modes.readOnly === true; }
     get plain() { return this.branch.plain === true; }
     get serializable() { return this.#sql.steps.serializable; }
     get begun() { return this.stage !== 'registered'; }
-    /** The database may hold work of it. */
+    /** The database may hold work of this branch. */
     get live() { return this.begun && this.stage !== 'over'; }
     /** A closed connection does not count: it may have refused a statement without the guard's knowledge. */
     get unused() { return !this.begun && this.held.driver.interceptsAll?.() === true; }
@@ -117,7 +117,7 @@ class OwnBranch {
             throw (0, driver_errors_js_1.driverFailure)(`the promotion${remedy}`, error, { gtrid: this.state.gtrid, resource: this.resource });
         };
         return this.guard.interpose(async () => {
-            await this.#lastStep; // Its BEGIN may still be on the way.
+            await this.#lastStep; // Its BEGIN may still be in flight.
             const failure = this.failure?.error ?? this.guard.failure;
             if (failure)
                 throw failure;
@@ -354,8 +354,8 @@ class OwnBranch {
         let sent = false;
         try {
             for (const [index, sql] of texts.entries()) {
-                // The last statement is the one that prepares. Once it was sent, the agent may see the branch
-                // prepared and vote yes: then only the outcome may end it.
+                // The last statement prepares the branch. Once it is sent, the agent may find the branch prepared and vote yes,
+                // so only the outcome may end it.
                 sent = index === texts.length - 1;
                 await (sent && vote ? this.#prepareAndVote(sql, vote, check) : this.run(sql, this.state.signal));
             }
@@ -393,7 +393,7 @@ class OwnBranch {
         if (vote.ticket)
             session.noteOwnVote();
     }
-    /** A reset between two transactions removes the mark, and must not cost the second one. The agent votes for it. */
+    /** A reset between two transactions removes the mark, and must not abort the second one. The agent votes for it. */
     async #prepareUnmarked(mismatch) {
         const { driver, session } = this.held;
         session.loseMark();
@@ -411,7 +411,7 @@ class OwnBranch {
             this.commitError = error;
         this.#noteEscape(error);
         this.stage = sent ? 'unclear' : 'over';
-        // PostgreSQL's ROLLBACK leaves alone what is prepared, and frees the connection from what is not.
+        // PostgreSQL's ROLLBACK ends an unprepared transaction, and does not affect a prepared one.
         if (!sent || !this.#sql.steps.tiedToSession)
             await this.#giveUp();
         // A postponed RELEASE fails before the check that would name a local COMMIT.
@@ -467,7 +467,7 @@ class OwnBranch {
             throw error;
         }
     }
-    /** Ends it as the outcome says. True: it was committed here. */
+    /** Commits or rolls back the branch according to the outcome. True: this client committed it. */
     async finish(outcome) {
         if (this.local && this.stage === 'working') { // It is read-only, and has kept its locks until now.
             await (outcome === 'COMMITTED' ? this.commitLocally() : this.abandon());
@@ -479,7 +479,7 @@ class OwnBranch {
             return false;
         this.stage = 'over';
         if (this.finisher !== 'APP' && stage === 'prepared') {
-            this.#spoiled = true; // Where the branch is tied to its connection, the agent ends that.
+            this.#spoiled = true; // If the branch is tied to its session, the connection is closed for the agent.
             return false;
         }
         // The compound statement may have failed before its XA END.
@@ -504,7 +504,7 @@ class OwnBranch {
             return false;
         }
     }
-    /** Gives the connection back; or closes it, where the branch may still live on it. */
+    /** Releases the connection, or closes it if it may still hold the branch. */
     leave() {
         (0, timers_js_1.clearTimeout)(this.#deadlineTimer);
         const tied = this.#sql.steps.tiedToSession && (this.#spoiled || this.live || this.postponed?.waiting === true);
@@ -515,7 +515,7 @@ class OwnBranch {
         this.held.driver.gate?.open();
         this.held.release();
     }
-    // Its work could not be given up.
+    // The branch could not be rolled back.
     #stuck = false;
     async #giveUp() {
         const { abandon } = this.#sql.given;
@@ -523,7 +523,7 @@ class OwnBranch {
             await this.#check(sql);
         this.#stuck = !await this.#runRegardless(abandon.slice(-1));
     }
-    /** Whether the last of them succeeded. The agent ends what we could not. */
+    /** Runs all statements, and returns whether the last one succeeded. After a failure, the agent ends the branch. */
     async #runRegardless(statements) {
         let done = true;
         for (const sql of statements)

@@ -10,7 +10,7 @@ export declare class OwnBranches {
     take(which: (branch: OwnBranch) => boolean | undefined): OwnBranches;
     /** The branch that the application has used, if there is exactly one. */
     get onlyUsed(): OwnBranch | undefined;
-    /** The open transactions that no coordinator knows. */
+    /** The open transactions that are not registered with a coordinator. */
     get local(): OwnBranch[];
     get needPreparing(): boolean;
     get firstFailure(): WorkFailure | undefined;

@@ -17,7 +17,7 @@ class OwnBranches {
         const used = this.#all.filter(({ unused }) => !unused);
         return used.length === 1 ? used[0] : undefined;
     }
-    /** The open transactions that no coordinator knows. */
+    /** The open transactions that are not registered with a coordinator. */
     get local() { return this.#all.filter(({ local, live }) => local && live); }
     get needPreparing() { return !this.firstFailure && this.#all.some(({ local, live }) => live && !local); }
     get firstFailure() { return this.#all.find(({ failure }) => failure)?.failure; }

@@ -1,7 +1,7 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
 exports.Postponed = void 0;
-// Statements of this client that travel with its next ones on the same connection, to save round trips.
+// Statements of this client that are sent with its next ones on the same connection, to save round trips.
 const patch_js_1 = require("../values/patch.js");
 class Postponed {
     #statements = [];

@@ -5,14 +5,14 @@ import { type Signal } from '../values/signal.js';
 import type { Deadline } from '../values/time.js';
 import { Rollbacks } from './rollbacks.js';
 import { ServiceCalls } from './service-calls.js';
-/** How this process came to the transaction. */
+/** How this process obtained the transaction. */
 export type Origin = 'begun' | 'committed-before' | 'joined';
 /** A failure after which the transaction can only roll back. */
 export interface Doom {
     readonly as: AbortCause;
     readonly error: unknown;
 }
-/** The error for an abort, in the coordinator's words. */
+/** The error for an abort, with the coordinator's cause and message. */
 export declare function toldAbort(gtrid: string, told: Abort, cause?: unknown): AbortedError;
 export declare class SharedState {
     #private;
@@ -28,7 +28,7 @@ export declare class SharedState {
     readonly calls: ServiceCalls;
     /** The resource whose branch was ended by a local COMMIT or ROLLBACK. */
     escapedIn: string | undefined;
-    /** The prepared branches that were gone when this client came to commit them. */
+    /** The prepared branches that no longer existed when this client tried to commit them. */
     readonly vanished: {
         readonly gid: string;
         readonly resource: string;
@@ -38,20 +38,21 @@ export declare class SharedState {
     /** The secret that permits a join; empty without an access policy. */
     get token(): string;
     protected identify(gtrid: string, token: string): void;
-    /** Ends what is under way: given by the caller's signal, or when the transaction is given up. */
+    /** Cancels running calls. It is aborted by the caller's signal, or when the transaction is abandoned. */
     get signal(): Signal;
     stop(reason: unknown): void;
     forgetSignal(): void;
-    /** The first failure that dooms it is kept. */
+    /** Marks the transaction as rollback-only. Only the first failure is recorded. */
     doom(as: AbortCause, error: unknown): void;
     expire(hint?: string): void;
     /** Prevents the commit if the application has ignored a failed call. */
     checkAccount(): void;
     get doomed(): Doom | undefined;
-    /** Throws, unless the transaction takes work. */
+    /** Throws unless the transaction accepts work. */
     checkTakesWork(): void;
-    /** The error for ABORTED. `told`: by a coordinator; without, none has heard of it yet, but Commit was not sent and
-     * will not be. The coordinator knows at most that Rollback was called; what made this
-     * package call it is known here. A refused statement explains more than what came of it there. */
+    /** The error for ABORTED. `told` is the abort that a coordinator reported. If it is unset, no coordinator has
+     * confirmed the abort, but Commit was not sent and never will be. The local cause takes precedence if it is more
+     * specific: the coordinator does not know why Rollback was called, and sees only the consequence of a failed
+     * statement. */
     abortedError(told: Abort | undefined): AbortedError;
 }

@@ -9,13 +9,13 @@ const outcome_js_1 = require("../values/outcome.js");
 const signal_js_1 = require("../values/signal.js");
 const rollbacks_js_1 = require("./rollbacks.js");
 const service_calls_js_1 = require("./service-calls.js");
-// Where the coordinators have no words of their own for it.
+// Explanations for aborts that the coordinator reports without a message.
 const EXPLAINED = {
     PRESUMED: 'the coordinator that began it restarted or lost leadership before the decision',
     DEADLINE_PASSED: 'the work took longer than timeoutMs',
     CLIENT_ROLLBACK: 'rollback was called',
 };
-/** The error for an abort, in the coordinator's words. */
+/** The error for an abort, with the coordinator's cause and message. */
 function toldAbort(gtrid, told, cause) {
     const where = told.resource && ` by ${told.resource}`;
     const reason = told.branchCause === 'UNSPECIFIED' ? told.reason : `${told.reason} ${told.branchCause}`;
@@ -41,7 +41,7 @@ class SharedState {
     });
     /** The resource whose branch was ended by a local COMMIT or ROLLBACK. */
     escapedIn;
-    /** The prepared branches that were gone when this client came to commit them. */
+    /** The prepared branches that no longer existed when this client tried to commit them. */
     vanished = [];
     tickets = new Map();
     #doom;
@@ -58,7 +58,7 @@ class SharedState {
         this.#signal = signal;
         if (!signal)
             return;
-        // Many transactions may share it, as one that is given when the process ends.
+        // Many transactions may share one signal, such as a shutdown signal.
         (0, node_events_1.setMaxListeners)(0, signal);
         if (signal.aborted)
             this.#forward();
@@ -71,11 +71,11 @@ class SharedState {
         this.gtrid = gtrid;
         this.#token = token;
     }
-    /** Ends what is under way: given by the caller's signal, or when the transaction is given up. */
+    /** Cancels running calls. It is aborted by the caller's signal, or when the transaction is abandoned. */
     get signal() { return this.#stop; }
     stop(reason) { this.#stop.abort(reason); }
     forgetSignal() { this.#signal?.removeEventListener('abort', this.#forward); }
-    /** The first failure that dooms it is kept. */
+    /** Marks the transaction as rollback-only. Only the first failure is recorded. */
     doom(as, error) { this.#doom ??= { as, error }; }
     expire(hint = '') {
         this.doom('DEADLINE_PASSED', new errors_js_1.AssentError('NOT_ACTIVE', `the work took longer than timeoutMs${hint}`, { gtrid: this.gtrid, retryable: true }));
@@ -90,7 +90,7 @@ class SharedState {
             'idempotency key, or pass its response or error to acknowledge()', { gtrid: this.gtrid }));
     }
     get doomed() { return this.#doom; }
-    /** Throws, unless the transaction takes work. */
+    /** Throws unless the transaction accepts work. */
     checkTakesWork() {
         const { gtrid } = this;
         if (this.origin === 'committed-before') {
@@ -106,9 +106,10 @@ class SharedState {
                 (0, errors_js_1.messageOf)(this.#doom.error), { gtrid, cause: this.#doom.error });
         }
     }
-    /** The error for ABORTED. `told`: by a coordinator; without, none has heard of it yet, but Commit was not sent and
-     * will not be. The coordinator knows at most that Rollback was called; what made this
-     * package call it is known here. A refused statement explains more than what came of it there. */
+    /** The error for ABORTED. `told` is the abort that a coordinator reported. If it is unset, no coordinator has
+     * confirmed the abort, but Commit was not sent and never will be. The local cause takes precedence if it is more
+     * specific: the coordinator does not know why Rollback was called, and sees only the consequence of a failed
+     * statement. */
     abortedError(told) {
         const doom = this.#doom;
         const ours = !told || doom && (told.reason === 'CLIENT_ROLLBACK' || told.reason === 'UNSPECIFIED' ||

@@ -18,7 +18,7 @@ const SETS_SEVERAL = /,.*(=|set_config)/is;
 const UNTIL_COMMIT = /^;?\s*SET\s+LOCAL\b|,\s*true\s*\)/i;
 const INSERTS_NOTHING = /^\s*(UPDATE|DELETE)\b(?!.*\b(LAST_INSERT_ID\s*\(\s*[^\s)]|NEXTVAL\b))/is;
 const INSERTS_INTO = /^\s*INSERT\s+INTO\s+(?:[\w"]+\.)?"?(\w+)/i;
-/** Puts in the parameters of pg, so that two settings can be compared. */
+/** Substitutes the parameters of pg, so that two settings can be compared. */
 const withValues = ({ sql, values }) => sql.replace(/\$(\d+)/g, (placeholder, number) => {
     const value = Array.isArray(values) ? values[Number(number) - 1] : undefined;
     if (typeof value === 'boolean')
@@ -32,10 +32,10 @@ class Checkouts {
     main;
     #prisma = new prisma_js_1.PrismaCheckouts();
     #current = new Map();
-    /** What each unfinished borrower has set. */
+    /** The settings that each unfinished borrower has made. */
     #expected = new Map();
-    /** Who has last replaced each result that the session keeps: of any 'write', of an 'insert', or of an insert into one
-     * table. The last kind has the table's name after a space. */
+    /** The borrower that last replaced each result that the session keeps: of any 'write', of an 'insert', or of an
+     * insert into one table. The last kind has the table's name after a space. */
     #lastWriters = new Map();
     #written = new WeakMap();
     /** The settings of `main` are those of the whole transaction. */

@@ -1,7 +1,8 @@
 import { type Condition, type Phase } from '../generated/database-errors.js';
 import type { Place } from '../transport/work-failure.js';
 import { AssentError } from '../values/errors.js';
-/** The database's code, as the protocol has it: SQLSTATE, or errno/SQLSTATE. Empty: no database has said it. */
+/** The database's error code in the protocol's format: SQLSTATE, or errno/SQLSTATE. Empty if the error does not come
+ * from a database. */
 export declare function codeOf(error: unknown): string;
 /** The error and those that it wraps: Drizzle uses `cause`, TypeORM `driverError`, and Sequelize `original`. */
 export declare function causesOf(error: unknown): unknown[];

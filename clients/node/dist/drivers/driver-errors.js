@@ -8,7 +8,8 @@ exports.driverFailure = driverFailure;
 // Reads the errors of drivers, and looks them up in the shared table.
 const database_errors_js_1 = require("../generated/database-errors.js");
 const errors_js_1 = require("../values/errors.js");
-/** The database's code, as the protocol has it: SQLSTATE, or errno/SQLSTATE. Empty: no database has said it. */
+/** The database's error code in the protocol's format: SQLSTATE, or errno/SQLSTATE. Empty if the error does not come
+ * from a database. */
 function codeOf(error) {
     const { code, errno, sqlState } = (error ?? {});
     if (error instanceof errors_js_1.AssentError)
@@ -19,7 +20,7 @@ function codeOf(error) {
 }
 const LOST = new Set(['ECONNRESET', 'ECONNREFUSED', 'EPIPE', 'ETIMEDOUT', 'PROTOCOL_CONNECTION_LOST', 'EHOSTUNREACH',
     'ENETUNREACH', 'ENOTFOUND', 'EAI_AGAIN']);
-// Of connections that a driver has found broken, it has no code.
+// A driver's errors for a broken connection have no code, so they are recognized by their message.
 const BROKEN = /^Connection terminated|is not queryable$|connection is in closed state$/;
 /** The error and those that it wraps: Drizzle uses `cause`, TypeORM `driverError`, and Sequelize `original`. */
 function causesOf(error) {

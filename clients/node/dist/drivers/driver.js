@@ -1,3 +1,3 @@
 "use strict";
-// What the guard needs from a database driver.
+// The driver interface of the guard.
 Object.defineProperty(exports, "__esModule", { value: true });

@@ -3,7 +3,7 @@ Object.defineProperty(exports, "__esModule", { value: true });
 exports.borrowerOf = void 0;
 exports.deriveHandle = deriveHandle;
 exports.makeHandle = makeHandle;
-// What a pool lends inside a transaction: a proxy of the enlisted connection that belongs to one borrower.
+// The connection that a pool returns inside a transaction: a proxy of the enlisted connection for one borrower.
 const library_internals_js_1 = require("../values/library-internals.js");
 const patch_js_1 = require("../values/patch.js");
 const borrower_js_1 = require("./borrower.js");
@@ -35,7 +35,7 @@ function makeHandle(connection, borrower) {
     const own = new Map([[library_internals_js_1.SEQUELIZE_CHECKOUT, undefined]]);
     const handle = new Proxy(connection, {
         set(target, name, value) {
-            // Knex gives up on a statement without telling the driver.
+            // Knex abandons a statement without notifying the driver.
             if (name === library_internals_js_1.KNEX_DISPOSED && value?.name === 'KnexTimeoutError') {
                 borrower.abort(borrower_js_1.KNEX_TIMEOUT);
             }

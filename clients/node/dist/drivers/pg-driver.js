@@ -46,7 +46,7 @@ function snapshot(config) {
         return config;
     const { text, name, values } = config; // Template libraries define these as getters.
     const copy = { text, name, ...config, values: copyValues(values), callback: undefined };
-    // Making an object a prototype is slow, and a plain one has nothing more to offer.
+    // Making an object a prototype is slow, and a plain object has no other members to inherit.
     return (0, patch_js_1.isPlain)(config) ? copy : Object.setPrototypeOf(copy, config);
 }
 const toQuery = (config) => (typeof config === 'string' ? { text: config } : config ?? {});
@@ -133,7 +133,7 @@ function pgDriver(client) {
             return read(await gate.pass(sql));
         const before = intercepted;
         const result = await (0, borrower_js_1.callAs)('unguarded', () => client.query(sql));
-        // The application has put back a method that it had saved before the connection was first enlisted.
+        // The application has restored a method that it had saved before the connection was first enlisted.
         if (intercepted === before)
             intercept();
         guardedQuery = client.query;

@@ -4,7 +4,7 @@ exports.Session = exports.verifierOf = exports.idQuery = void 0;
 exports.firstValue = firstValue;
 exports.leadsToMariadb = leadsToMariadb;
 exports.isInTransaction = isInTransaction;
-// What is known about a connection's database session, so that nothing is asked twice.
+// Cached information about a connection's database session, so that no query is repeated.
 const node_crypto_1 = require("node:crypto");
 const node_util_1 = require("node:util");
 const timers_js_1 = require("../values/timers.js");
@@ -95,6 +95,6 @@ async function isInTransaction(run) {
     const rows = (0, node_util_1.inspect)(await run("SELECT 'assent:' || coalesce(nullif(current_setting('assent.probe', true), ''), " +
         "'idle')"));
     const [, state] = /assent:(busy|idle)/.exec(rows) ?? [];
-    // Without rows only a failure can tell, at the cost of a line in the server's log.
+    // Without rows, only a failing statement reveals the state, at the cost of a line in the server's log.
     return state ? state === 'busy' : run('SAVEPOINT assent_probe').then(() => true, () => false);
 }

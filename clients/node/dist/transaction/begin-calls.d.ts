@@ -13,7 +13,7 @@ export interface Obtained {
     readonly kind: string | undefined;
     readonly begun: Begun;
     readonly remainingMs: number;
-    /** The coordinator's answer to that header. */
+    /** The coordinator's reply to that header. */
     readonly traceparent: string;
     /** Its Commit should begin the next transaction of the same plan. */
     readonly again: boolean;

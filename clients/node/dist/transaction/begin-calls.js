@@ -33,7 +33,7 @@ async function obtain(plan, forMs, signal) {
     const { remainingMs } = fresh.reply;
     return { plan, kind, begun: fresh, remainingMs, traceparent: headers?.get(TRACEPARENT) ?? '', again };
 }
-/** A key whose transaction is alive is waited for. */
+/** If an active transaction has the same key, this waits for its outcome. */
 async function callBegin(plan, giveUp, signal, headers) {
     const { links: { coordinators, reports, attendance, templates }, options: { clientKey } } = plan;
     for (;;) {
@@ -87,7 +87,7 @@ async function discard(coordinators, unused) {
     const report = new reports_js_1.Reports(coordinators, 'unused');
     report.add(unused.map(({ reply }) => reply.gtrid));
     await report.close();
-    // What Begin has begun is not taken back by an older coordinator, or if it has a branch. Unlike Rollback, an empty
+    // A transaction from Begin is not discarded by an older coordinator, or if it has a branch. Unlike Rollback, an empty
     // Commit is not listed as an abort.
     await Promise.all(unused.filter(({ chain }) => chain === 0).map(({ reply: { gtrid, token, branches, onePhase } }) => coordinators.call(messages_js_1.Commit, {
         gtrid, token, localCommit: onePhase ? 'NEVER' : undefined,

@@ -1,7 +1,7 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
 exports.BeginPlan = void 0;
-// What a transaction asks of Begin.
+// The parameters of a transaction's Begin call.
 const connections_js_1 = require("../branch/connections.js");
 const protocols_js_1 = require("../values/protocols.js");
 const begin_options_js_1 = require("./begin-options.js");

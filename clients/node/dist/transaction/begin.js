@@ -3,7 +3,7 @@ Object.defineProperty(exports, "__esModule", { value: true });
 exports.NO_ISOLATION = void 0;
 exports.checkBegin = checkBegin;
 exports.begin = begin;
-// How a transaction begins, and the connections of one's own with it.
+// Begins a transaction, and its branches on the application's connections.
 const connections_js_1 = require("../branch/connections.js");
 const own_branch_js_1 = require("../branch/own-branch.js");
 const own_branches_js_1 = require("../branch/own-branches.js");
@@ -27,8 +27,7 @@ function checkBegin(options) {
 async function takeAll(links, connections, signal) {
     const taken = new Map();
     try {
-        // One after the other and in a fixed order: transactions that hold one connection and wait for the other
-        // would otherwise wait for each other.
+        // Connections are checked out one at a time in a fixed order, so that transactions cannot deadlock on the pools.
         for (const resource of Object.keys(connections).sort()) {
             const source = connections[resource];
             taken.set(resource, await connections_js_1.Held.take(resource, source, links.poolOf(source), Infinity, signal));

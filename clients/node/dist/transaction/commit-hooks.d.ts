@@ -21,7 +21,7 @@ export declare class CommitHooks {
     run(): Promise<void>;
     /** Waits for the outcome in the background, for a process that has not received it. Without `decision` it polls. */
     runWhenCommitted(decision?: Promise<AwaitJoinReply | undefined>): Promise<void>;
-    /** Keeps the hooks after `close`. Returns the function that runs them, or gives up those that have not run. */
+    /** Keeps the hooks after `close`. Returns the function that runs them, or discards those that have not run. */
     defer(): (committed: boolean) => Promise<void>;
 }
 export {};

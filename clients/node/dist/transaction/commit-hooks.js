@@ -64,7 +64,7 @@ class CommitHooks {
         });
         await settle(false);
     }
-    /** Keeps the hooks after `close`. Returns the function that runs them, or gives up those that have not run. */
+    /** Keeps the hooks after `close`. Returns the function that runs them, or discards those that have not run. */
     defer() {
         this.#polling = true;
         return async (committed) => {
@@ -90,7 +90,7 @@ class CommitHooks {
                 'its after-commit hooks did not run');
         }
     }
-    /** Hooks may read what any service has written, so they wait until all databases have applied the commit. */
+    /** Hooks may read the writes of any service, so they wait until all databases have applied the commit. */
     async #awaitApplied(giveUp) {
         const { state, links: { activity: { closed: signal }, coordinators } } = this;
         const settled = (reply) => {

@@ -24,16 +24,16 @@ export declare class Ending {
     held: HeldJoin | undefined;
     /** `join` is set if the coordinator tracks this join. */
     constructor(state: State, links: Links, own: OwnBranches, join?: JoinCalls | undefined);
-    /** Calls that come while one is under way share its answer. */
+    /** Concurrent calls share the result of the commit in progress. */
     commit(options: CommitOptions): Promise<Outcome>;
-    /** Rolls back, whoever calls. */
+    /** Rolls back without checking that this process owns the transaction. */
     rollback(): Promise<Outcome>;
     rollbackByCaller(): Promise<void>;
     giveUp(thrown: unknown): Promise<unknown>;
     protected get guards(): readonly Guard[];
     /** Whether an error of the application or its framework stems from a transient failure of this transaction. */
     causedByTransient(error: unknown, mayBeReplaced: boolean): boolean;
-    /** The last step of a joined transaction: what it did may be committed by who began it. */
+    /** The last step of a join. Afterwards the transaction's owner may commit the join's work. */
     leave(result: JoinResult): Promise<void>;
     /** Sends a successful FinishJoin. Returns the outcome if the transaction has aborted. */
     protected finishJoin(join: JoinCalls, request: Draft<FinishJoinRequest>): Promise<Outcome | undefined>;

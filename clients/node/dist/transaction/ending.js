@@ -41,7 +41,7 @@ class Ending {
         this.#onePhase = new one_phase_js_1.OnePhaseCommit(state, links, own, this.#calls);
         this.#local = new local_ending_js_1.LocalEnding(state, own);
     }
-    /** Calls that come while one is under way share its answer. */
+    /** Concurrent calls share the result of the commit in progress. */
     async commit(options) {
         const { state, links } = this;
         const committing = this.#committing ??=
@@ -52,7 +52,7 @@ class Ending {
         }
         return this.#tell(await committing);
     }
-    /** Rolls back, whoever calls. */
+    /** Rolls back without checking that this process owns the transaction. */
     async rollback() {
         this.state.ended = true;
         this.state.rollsBack = true;
@@ -79,7 +79,7 @@ class Ending {
         const { state } = this;
         const first = state.doomed?.error;
         const error = (0, driver_errors_js_1.isSameError)(thrown, first) ? first : thrown;
-        // By hand, in the function: what that told stands.
+        // The function has already called commit or rollback, and that result is final.
         if (state.ended)
             return this.violation ?? error;
         const failure = this.#failureBehind(error);
@@ -121,7 +121,7 @@ class Ending {
         // After a lost connection, a framework may throw the error of its own cleanup instead.
         return mayBeReplaced || first.branchCause === 'CONNECTION_LOST' || (0, driver_errors_js_1.causesOf)(error).some((cause) => (0, driver_errors_js_1.isSameError)(cause, first) || (0, driver_errors_js_1.isSameError)(cause, first.cause) || (0, driver_errors_js_1.isCopiedRefusal)(cause));
     }
-    /** The last step of a joined transaction: what it did may be committed by who began it. */
+    /** The last step of a join. Afterwards the transaction's owner may commit the join's work. */
     async leave(result) {
         const { state, own, join } = this;
         await this.#prepare();
@@ -210,7 +210,7 @@ class Ending {
             return (0, errors_js_1.heuristicOutcome)(gtrid, vanished.length === 1 ? vanished[0]?.resource : undefined);
         return escapedIn === undefined ? undefined : new errors_js_1.AtomicityViolatedError(gtrid, escapedIn, doomed?.error);
     }
-    /** Once it is known, the connections are free. */
+    /** Records a known outcome, and releases the connections. */
     #keep(outcome) {
         if (outcome.outcome === 'UNKNOWN')
             return;
@@ -234,7 +234,7 @@ class Ending {
         this.own.leave(); // An agent cannot examine a branch that is tied to a live session.
         return (0, verdict_js_1.awaitVerdict)(this.state, this.links);
     }
-    /** Commits, and ends the branches on our own connections. */
+    /** Commits, and finishes the branches on the application's connections. */
     async #endOwn(acknowledge, giveUp) {
         const first = await this.#send(acknowledge, giveUp);
         const { committed, failed } = await this.own.finish(first.outcome);
@@ -248,8 +248,8 @@ class Ending {
             return { ...outcome, pending, applied: outcome.applied || (pending.length === 0 && !outcome.heuristic) };
         };
         const told = withoutOurs(first);
-        // The coordinator did not wait for the others while it waited for us. Where one of ours failed it
-        // would not wait either.
+        // The coordinator did not wait for the other branches while ours were pending. If one of ours failed, it would not
+        // wait in a second call either.
         if (told.applied || told.pending.length === 0 || failed || acknowledge === 'decided')
             return told;
         const again = await this.#send(acknowledge, giveUp, committed);
@@ -271,7 +271,7 @@ class Ending {
         if (outcome.outcome === 'COMMITTED')
             return outcome;
         if (outcome.outcome === 'ABORTED' || !state.commitSent) {
-            // The caller's own signal, given before Commit was sent: as fetch and others tell it.
+            // If the caller's signal aborted before Commit was sent, throw its reason, as fetch does.
             if (state.signal.aborted && state.doomed?.error === state.signal.reason)
                 throw state.signal.reason;
             throw state.abortedError(outcome.abort);

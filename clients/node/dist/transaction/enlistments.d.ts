@@ -44,7 +44,7 @@ export declare class Enlistments {
     readonly named: Set<string>;
     constructor(state: State, links: Links, own: OwnBranches, operations: Operations, usesAgent: (resource: string) => boolean, registration: Registration, promotion?: Promotion | undefined, call?: ParkedCall | undefined);
     has(resource: string): boolean;
-    /** What `tx.connections` returns. */
+    /** The value of `tx.connections`. */
     get connections(): Record<string, object>;
     /** For `client.begin`. A statement that bypassed the transaction looks like one of another request, so it cannot be
      * refused. */

@@ -67,7 +67,7 @@ class Enlistments {
         this.call = call;
     }
     has(resource) { return this.#resources.has(resource); }
-    /** What `tx.connections` returns. */
+    /** The value of `tx.connections`. */
     get connections() {
         this.reached = true;
         const connections = Object.fromEntries(this.#lent);

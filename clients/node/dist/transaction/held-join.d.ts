@@ -14,7 +14,7 @@ export declare class HeldJoin {
     constructor(state: State, links: Links, calls: JoinCalls, own: OwnBranches);
     /** Releases the sessions above the client's limit, and returns the fields of FinishJoin. */
     admit(): Pick<FinishJoinRequest, 'tickets' | 'released'>;
-    /** Finishes the branches as the outcome says, and gives their sessions back. */
+    /** Finishes the branches according to the outcome, and releases their sessions. */
     finish(outcome: OutcomeWord): Promise<void>;
     /** Resolves when no session is held any more, and with `needsOutcome` when the wait for the decision has ended too.
      * Undefined: the outcome is not known. Never rejects. */

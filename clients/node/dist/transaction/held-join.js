@@ -32,10 +32,10 @@ class HeldJoin {
         const released = this.#leave((branch) => !branches.has(branch));
         return { released, tickets: this.own.tickets };
     }
-    /** Finishes the branches as the outcome says, and gives their sessions back. */
+    /** Finishes the branches according to the outcome, and releases their sessions. */
     async finish(outcome) {
         const { state, links: { reports } } = this;
-        // After a COMMIT whose reply is lost, a release would make the agent take the branch for a lost one.
+        // After a COMMIT whose reply is lost, a release would make the agent treat the branch as lost.
         const releasing = this.#release(({ guard }) => guard.lost !== undefined);
         const { committed } = await this.own.finish(outcome);
         for (const { resource, finishError } of this.own.all) {

@@ -21,7 +21,7 @@ export declare class JoinCalls {
     /** Undefined: the leader is too old to track joins. */
     start(request: Draft<StartJoinRequest>): Promise<StartJoinReply | undefined>;
     finish(request: Draft<FinishJoinRequest>): Promise<Answer<FinishJoinReply>>;
-    /** For a join with effects whose FinishJoin is on its way. */
+    /** For a join with effects whose FinishJoin is in flight. */
     presumeSuccess(): void;
     /** Reports that all work of the join was rolled back. `parked` is as in FinishJoin. Never rejects. */
     undo(error: unknown, parked: readonly string[]): Promise<void>;

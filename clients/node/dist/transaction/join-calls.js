@@ -62,7 +62,7 @@ class JoinCalls {
         }
         return answer;
     }
-    /** For a join with effects whose FinishJoin is on its way. */
+    /** For a join with effects whose FinishJoin is in flight. */
     presumeSuccess() { this.receipt = { join: this.joinId, undone: false, effects: true }; }
     /** Reports that all work of the join was rolled back. `parked` is as in FinishJoin. Never rejects. */
     async undo(error, parked) {

@@ -6,7 +6,7 @@ import type { Enlistments } from './enlistments.js';
 /** The stage of the callback that the framework calls inside its transaction. `dropped`: the framework got no
  * connection, and the scope runs without it. */
 export type Stage = 'opening' | 'running' | 'returned' | 'threw' | 'dropped';
-/** What the asynchronous context knows of a member. In the test mode, the pool lends as usual. */
+/** A member's state in the asynchronous context. In the test mode, the pool lends as usual. */
 export interface Opening {
     readonly resource: string;
     readonly stage: Stage;

@@ -200,8 +200,8 @@ class Member {
             (0, exports.fail)(operation, branch.guard.refusal());
             return;
         }
-        // An error of the callback will be the cause. Otherwise a flush has failed, or the framework has given up.
-        // A call to a parking fails with the error of its flush, so that it can be undone alone.
+        // An error of the callback will be the cause. Otherwise a flush has failed, or the framework has aborted. A call to
+        // a parking fails with the error of its flush, so that it can be undone alone.
         if (this.stage !== 'threw' && !state.ended && !(this.#resumed && this.stage === 'returned')) {
             const { failure, lastFailure } = branch.guard;
             const cause = failure ?? (this.stage === 'returned' && lastFailure?.retryable ? lastFailure : undefined);

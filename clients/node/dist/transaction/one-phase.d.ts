@@ -9,7 +9,7 @@ export declare class OnePhaseCommit {
     readonly links: Links;
     readonly own: OwnBranches;
     readonly calls: EndingCalls;
-    /** The database can no longer tell whether the local COMMIT took effect. */
+    /** The database can no longer determine whether the local COMMIT took effect. */
     unprovable: boolean;
     constructor(state: State, links: Links, own: OwnBranches, calls: EndingCalls);
     /** Undefined: nothing was committed. Continue with two phases, or roll back if the transaction is doomed. */

@@ -11,7 +11,7 @@ class OnePhaseCommit {
     links;
     own;
     calls;
-    /** The database can no longer tell whether the local COMMIT took effect. */
+    /** The database can no longer determine whether the local COMMIT took effect. */
     unprovable = false;
     #tickets = [];
     constructor(state, links, own, calls) {

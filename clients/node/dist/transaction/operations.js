@@ -68,7 +68,7 @@ class Operations {
         this.state.doom('CLIENT_ROLLBACK', new errors_js_1.AssentError('INVALID_ARGUMENT', `${running.name} was still running at commit: await all work in the transaction's function`, { gtrid: this.state.gtrid, branchCause: 'STATEMENT_RUNNING' }));
     }
     #failed(error) {
-        // For a StatementError the agent has said whether the branch can continue (keepOnError).
+        // For a StatementError the agent has reported whether the branch can continue (keepOnError).
         if (!this.state.ended && !(error instanceof errors_js_1.StatementError)) {
             this.state.doom((0, errors_js_1.isAccessDenied)(error) ? 'BRANCH_VOTED_NO' : 'CLIENT_ROLLBACK', error);
         }

@@ -1,6 +1,6 @@
 import { CollectedCall } from '../branch/call-account.js';
 import type { Enlistments } from './enlistments.js';
-/** What a call needs from its transaction. */
+/** The transaction interface that a call uses. */
 interface Caller {
     readonly enlistments: Enlistments;
     readonly gtrid: string;

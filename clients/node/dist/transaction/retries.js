@@ -2,7 +2,7 @@
 Object.defineProperty(exports, "__esModule", { value: true });
 exports.retryDeadline = retryDeadline;
 exports.repeat = repeat;
-// Repeats a transaction after transient errors.
+// Retries a transaction after transient errors.
 const errors_js_1 = require("../values/errors.js");
 const time_js_1 = require("../values/time.js");
 function retryDeadline({ retryForMs = 30_000 }) {
@@ -17,7 +17,7 @@ async function repeat(attempt, signal, mayRetry) {
         if ('result' in run)
             return run.result;
         const { error } = run;
-        // Another transaction with the key was quicker: then the next Begin finds it committed.
+        // Another transaction with the key committed first, so the next Begin reports the key as committed.
         const again = mayRetry(run) || (error instanceof errors_js_1.AbortedError && error.reason === 'KEY_CONFLICT');
         if (!again)
             throw error;

@@ -5,7 +5,7 @@ export declare class State extends SharedState {
     #private;
     /** Once a Rollback was sent, a later Commit must not be: work may be missing. */
     rollsBack: boolean;
-    /** Commit was sent: from then on the outcome is the coordinators' to tell. */
+    /** Commit was sent: from then on, only the coordinators can determine the outcome. */
     commitSent: boolean;
     /** The COMMIT of a one-phase commit may have reached the database. Only evidence can then show an abort. */
     localCommitSent: boolean;
@@ -15,13 +15,13 @@ export declare class State extends SharedState {
     hasOtherWork: boolean;
     /** The coordinator's deadline is later than `deadline`, so this client enforces that one. */
     enforcesDeadline: boolean;
-    /** No coordinator knows it, and `gtrid` is only a label for messages. */
+    /** It is not registered with a coordinator, and `gtrid` is only a label for messages. */
     local: boolean;
     /** The coordinator supports receipts. */
     checksAccounts: boolean;
-    /** Once it is known. */
+    /** The outcome, once it is known. */
     final: Outcome | undefined;
-    /** Makes it stand for a transaction that this client has begun. */
+    /** Binds this state to a transaction that this client has begun. */
     adopt(obtained: Obtained): void;
     /** Unset in a join. */
     get obtained(): Obtained | undefined;

@@ -1,12 +1,12 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
 exports.State = void 0;
-// The state of a transaction in this process: how it was begun, and how far its commit has come.
+// The state of a transaction in this process: its origin, and the progress of its commit.
 const shared_state_js_1 = require("../branch/shared-state.js");
 class State extends shared_state_js_1.SharedState {
     /** Once a Rollback was sent, a later Commit must not be: work may be missing. */
     rollsBack = false;
-    /** Commit was sent: from then on the outcome is the coordinators' to tell. */
+    /** Commit was sent: from then on, only the coordinators can determine the outcome. */
     commitSent = false;
     /** The COMMIT of a one-phase commit may have reached the database. Only evidence can then show an abort. */
     localCommitSent = false;
@@ -16,15 +16,15 @@ class State extends shared_state_js_1.SharedState {
     hasOtherWork = false;
     /** The coordinator's deadline is later than `deadline`, so this client enforces that one. */
     enforcesDeadline = false;
-    /** No coordinator knows it, and `gtrid` is only a label for messages. */
+    /** It is not registered with a coordinator, and `gtrid` is only a label for messages. */
     local = false;
     /** The coordinator supports receipts. */
     checksAccounts = false;
-    /** Once it is known. */
+    /** The outcome, once it is known. */
     final;
     // Private, so that console.log does not show its token.
     #obtained;
-    /** Makes it stand for a transaction that this client has begun. */
+    /** Binds this state to a transaction that this client has begun. */
     adopt(obtained) {
         const { reply: { gtrid, token, branches }, chain } = obtained.begun;
         this.enforcesDeadline = chain > 0 || this.#obtained !== undefined;

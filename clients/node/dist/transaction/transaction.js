@@ -230,7 +230,7 @@ class Transaction {
     /** Prevents the commit, regardless of later calls. */
     async rollbackOnly(why) {
         this.#state.doom('CLIENT_ROLLBACK', new errors_js_1.AssentError('ABORTED', why, { gtrid: this.#state.gtrid }));
-        // Who began it may not hear of it otherwise.
+        // The transaction's owner might not otherwise learn of the failure.
         if (this.#state.origin === 'joined')
             await this.#ending.rollback();
     }
@@ -273,9 +273,9 @@ class Transaction {
         await this.#ending.close();
         this.hooks.close();
     }
-    /** @internal Commit was sent, whatever came of it. */
+    /** @internal Commit was sent, regardless of its result. */
     get commitSent() { return this.#state.commitSent; }
-    /** @internal The function of the transaction threw: rolls back, and answers what to throw. */
+    /** @internal Rolls back after the transaction's function has thrown, and returns the error to throw. */
     giveUp(error) { return this.#ending.giveUp(error); }
     /** @internal */
     causedByTransient(error) {
@@ -306,7 +306,7 @@ class Transaction {
     }
     #followJoin(mayCommit) {
         if (this.#call)
-            return; // Its parking does.
+            return; // The parking waits for the decision instead.
         const decision = (0, scope_js_1.unscoped)(() => this.#ending.held?.follow(mayCommit && this.hooks.waiting));
         if (mayCommit)
             void this.hooks.runWhenCommitted(decision);

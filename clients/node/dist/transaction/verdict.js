@@ -20,7 +20,7 @@ function verdictIn({ transaction }, { vanished }) {
     const confirmed = branches.filter(({ state }) => CONFIRMED.includes(state)).map(({ gid }) => gid);
     return known.applied || vanished.every(({ gid }) => confirmed.includes(gid)) ? known : undefined;
 }
-/** The agent must not take the absence of a vanished branch for this client's commit. */
+/** The agent must not interpret the absence of a vanished branch as this client's commit. */
 const verdictRequest = ({ gtrid, vanished }) => ({ gtrid, missing: vanished.map(({ gid }) => gid) });
 exports.verdictRequest = verdictRequest;
 /** Never rejects. */

@@ -15,7 +15,7 @@ export declare class AgentDirectory {
     constructor(coordinators: Coordinators, fallback: string | undefined);
     expire(): void;
     close(): void;
-    /** Asks the transaction's leader, unless a lookup has ended after `since`. Rejects with Interrupted alone. */
+    /** Asks the transaction's leader, unless a lookup has ended after `since`. Rejects only with Interrupted. */
     update(since: number, { gtrid, deadline, signal }: Caller): Promise<void>;
     find(resource: string): Candidates;
 }

@@ -29,7 +29,7 @@ class AgentDirectory {
     }
     expire() { this.#updatedAt = -Infinity; }
     close() { this.#closed.abort(); }
-    /** Asks the transaction's leader, unless a lookup has ended after `since`. Rejects with Interrupted alone. */
+    /** Asks the transaction's leader, unless a lookup has ended after `since`. Rejects only with Interrupted. */
     async update(since, { gtrid, deadline, signal }) {
         if (this.#updatedAt > since)
             return;

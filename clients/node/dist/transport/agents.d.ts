@@ -25,11 +25,11 @@ export declare class Agent {
     readonly retryForMs: number;
     readonly avoid: () => void;
     constructor(channel: Channel, retryForMs: number, avoid: () => void);
-    /** Calls, and repeats the very same request while the answer is unclear or says to wait. Rejects with
-     * Interrupted alone. With `hasOthers`, a refusal is returned at once, unless an earlier attempt was unclear. */
+    /** Calls the agent, and retries the identical request after an ambiguous or transient failure. Rejects only with
+     * Interrupted. With `hasOthers`, a refusal is returned at once, unless an earlier attempt was ambiguous. */
     work<Request, Reply>(method: Method<Request, Reply>, request: Draft<Request>, resource: string, caller: Caller, hasOthers?: boolean): Promise<Worked<Reply>>;
 }
-/** gRPC would only say so after the sending, and then nobody could tell what was done. */
+/** gRPC would report an oversized request only after sending it, when its effect would be unknown. */
 export declare const sizeProblem: (bytes: Uint8Array) => string | undefined;
 export declare class Agents {
     #private;

@@ -1,7 +1,7 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
 exports.Agents = exports.sizeProblem = exports.Agent = exports.DEADLINE_SLACK_MS = void 0;
-// The agents beside the databases, and calls to them that are repeated under the same id or number.
+// Connections to agents, and calls to them that are retried with the same id or sequence number.
 const grpc_js_1 = require("@grpc/grpc-js");
 const errors_js_1 = require("../values/errors.js");
 const time_js_1 = require("../values/time.js");
@@ -13,9 +13,9 @@ const channel_js_1 = require("./channel.js");
 const coordinators_js_1 = require("./coordinators.js");
 const failure_js_1 = require("./failure.js");
 const work_failure_js_1 = require("./work-failure.js");
-// The agent ends a branch at the deadline and says so: calls give it time to.
+// The agent aborts a branch at the deadline. Calls wait this much longer, so that they receive its error.
 exports.DEADLINE_SLACK_MS = 2000;
-// An agent takes 16 MiB in one message, wrapping included.
+// An agent accepts 16 MiB in one message, including the framing.
 const REQUEST_BYTES_MAX = (16 << 20) - (64 << 10);
 const CONNECT_TIMEOUT_MS = 5000;
 const NOT_CONNECTED = (0, failure_js_1.serviceError)(grpc_js_1.status.UNAVAILABLE, 'no connection within the timeout');
@@ -30,8 +30,8 @@ class Agent {
         this.retryForMs = retryForMs;
         this.avoid = avoid;
     }
-    /** Calls, and repeats the very same request while the answer is unclear or says to wait. Rejects with
-     * Interrupted alone. With `hasOthers`, a refusal is returned at once, unless an earlier attempt was unclear. */
+    /** Calls the agent, and retries the identical request after an ambiguous or transient failure. Rejects only with
+     * Interrupted. With `hasOthers`, a refusal is returned at once, unless an earlier attempt was ambiguous. */
     async work(method, request, resource, caller, hasOthers = false) {
         const bytes = (0, channel_js_1.encode)(method, request);
         const place = { gtrid: caller.gtrid, resource };
@@ -68,7 +68,7 @@ class Agent {
             await (0, time_js_1.sleep)(pause, caller.signal);
         }
     }
-    /** grpc-js has no connect timeout: a call to a silent host would wait until its deadline. */
+    /** grpc-js has no connect timeout: a call to an unresponsive host would wait until its deadline. */
     async #connect({ deadline, signal }) {
         if (this.channel.isConnecting) {
             this.#connectBy ??= new time_js_1.Deadline(CONNECT_TIMEOUT_MS);
@@ -80,7 +80,7 @@ class Agent {
     }
 }
 exports.Agent = Agent;
-/** gRPC would only say so after the sending, and then nobody could tell what was done. */
+/** gRPC would report an oversized request only after sending it, when its effect would be unknown. */
 const sizeProblem = (bytes) => bytes.length <= REQUEST_BYTES_MAX ? undefined :
     `a request of ${bytes.length} bytes exceeds the limit of ${REQUEST_BYTES_MAX}; send it in parts`;
 exports.sizeProblem = sizeProblem;

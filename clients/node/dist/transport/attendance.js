@@ -1,8 +1,8 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
 exports.Attendance = void 0;
-// Lets the coordinator notice when this process dies, so that what it has not committed is rolled back after seconds:
-// a call that stays open there. It has a connection of its own, since one of gRPC's would keep the process alive.
+// Keeps an Attend call open, so that the coordinator detects the death of this process and rolls back its uncommitted
+// transactions within seconds. The call has its own connection, because a gRPC channel would keep the process alive.
 const node_crypto_1 = require("node:crypto");
 const node_http2_1 = require("node:http2");
 const node_net_1 = require("node:net");
@@ -13,9 +13,9 @@ const timers_js_1 = require("../values/timers.js");
 const warnings_js_1 = require("../values/warnings.js");
 const tls_js_1 = require("./tls.js");
 const AGAIN_AFTER_MS = 1000;
-// A host that froze says nothing, not even that the connection broke.
+// The ping interval. A frozen host does not close its connections.
 const ASKED_EVERY_MS = 1500;
-// Nodes that may lead; a dead one is asked until others have taken its place here.
+// The limit on possible leaders. A dead node is retried until newer ones evict it.
 const PLACES_MAX = 8;
 const UNIX = 'unix:';
 function dial(endpoint, tls) {
@@ -24,13 +24,13 @@ function dial(endpoint, tls) {
     }
     return tls ? (0, node_http2_1.connect)(`https://${endpoint}`, (0, tls_js_1.socketOptions)(endpoint, tls)) : (0, node_http2_1.connect)(`http://${endpoint}`);
 }
-// gRPC puts five bytes before a message: not compressed, and its length.
+// gRPC prefixes a message with five bytes: the compression flag (0) and the length.
 function framed(message) {
     const head = Buffer.alloc(5);
     head.writeUInt32BE(message.length, 1);
     return Buffer.concat([head, message]);
 }
-// At one coordinator.
+// The Attend call to one coordinator.
 class Place {
     endpoint;
     client;
@@ -39,7 +39,7 @@ class Place {
     #again;
     #attends = false;
     #warned = false;
-    /** The coordinator is older than this call. */
+    /** The coordinator is too old to implement Attend. */
     useless = false;
     constructor(endpoint, client, tls) {
         this.endpoint = endpoint;
@@ -73,7 +73,7 @@ class Place {
         const giveUp = () => { if (silent || session.connecting)
             session.destroy(); };
         const asking = (0, timers_js_1.setInterval)(() => {
-            // If this process was busy, the answer has come meanwhile and is read first.
+            // If the event loop was blocked, the ping's reply may have arrived meanwhile, and is read first.
             if (silent || session.connecting)
                 (0, timers_js_1.setImmediate)(giveUp);
             else
@@ -103,25 +103,25 @@ class Place {
         }
     }
 }
-// Clients that attend: they say goodbye when the process has nothing left to do.
+// The clients with an Attend call. They deregister when the event loop becomes empty.
 const attending = new Set();
 const leaveAll = () => { for (const one of attending)
     void one.leave(); };
-/** Several coordinators lead where there are several groups of them. */
+/** One Attend call for each leader. A cluster with several groups has several leaders. */
 class Attendance {
     tls;
     goodbye;
     flush;
-    /** Goes with each Begin. */
+    /** The client id, which is sent with each Begin. */
     client = (0, node_crypto_1.randomInt)(1, 2 ** 48 - 1);
-    #places = new Map(); // By endpoint, the one that was used last at the end.
-    /** `goodbye` tells the coordinators that this client leaves its transactions to others. `flush` precedes it. */
+    #places = new Map(); // By endpoint, least recently used first.
+    /** `goodbye` notifies the coordinators that this client leaves its transactions to others. `flush` precedes it. */
     constructor(tls, goodbye, flush) {
         this.tls = tls;
         this.goodbye = goodbye;
         this.flush = flush;
     }
-    /** A transaction was begun there. */
+    /** Called when a transaction has begun at this endpoint. */
     attend(endpoint) {
         const place = this.#places.get(endpoint) ?? new Place(endpoint, this.client, this.tls);
         this.#places.delete(endpoint);

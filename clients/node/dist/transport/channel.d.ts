@@ -5,7 +5,7 @@ import type { Tls } from './tls.js';
 export interface CallOptions {
     readonly timeoutMs: number;
     readonly signal?: Signal | undefined;
-    /** Go with the call, and are replaced by those of its answer. */
+    /** Sent with the call, and replaced by the headers of its reply. */
     readonly headers?: Map<string, string> | undefined;
 }
 export declare function checkEndpoint(option: string, endpoint: unknown): asserts endpoint is string;
@@ -22,10 +22,10 @@ export declare class Channel {
     call<Request, Reply>(method: Method<Request, Reply>, request: Buffer, options: CallOptions): Promise<Reply>;
     /** Ends with gRPC's ServiceError, or Interrupted. */
     stream<Request, Reply>(method: Method<Request, Reply>, request: Buffer, { timeoutMs, signal }: CallOptions): AsyncGenerator<Reply, void, void>;
-    /** Dials if need be. False: after `patienceMs` it is still being dialled, which goes on. True: it is
-     * connected, or could not be, which the next call says. */
+    /** Connects if necessary. False: the attempt is still in progress after `patienceMs`, and continues. True: it has
+     * succeeded or failed; the next call reports a failure. */
     dialled(patienceMs: number): Promise<boolean>;
     close(): void;
 }
-/** The bytes of a request, made once: a repeated call is the very same. */
+/** Encodes a request once, so that a retry sends identical bytes. */
 export declare const encode: <Request>(method: Method<Request, unknown>, request: Draft<Request>) => Buffer;

@@ -12,15 +12,14 @@ const time_js_1 = require("../values/time.js");
 const timers_js_1 = require("../values/timers.js");
 const route_js_1 = require("./direct/route.js");
 const grpc_credentials_js_1 = require("./grpc-credentials.js");
-const MESSAGE_BYTES_MAX = 16 << 20; // Results are at most 4 MiB, plus their wrapping.
+const MESSAGE_BYTES_MAX = 16 << 20; // Results are at most 4 MiB, plus their framing.
 const OPTIONS = {
     'grpc.max_receive_message_length': MESSAGE_BYTES_MAX,
-    // Repeating is our business: we know which repeats are safe.
+    // This package does its own retries, because only it knows which are safe.
     'grpc.enable_retries': 0,
     'grpc.initial_reconnect_backoff_ms': 100,
     'grpc.max_reconnect_backoff_ms': 500,
-    // A host that froze says nothing, not even that its connection broke: while a call waits, ask
-    // whether anybody is there.
+    // A frozen host does not close its connections, so send keepalive pings while a call waits.
     'grpc.keepalive_time_ms': 1000,
     'grpc.keepalive_timeout_ms': 1500,
     'grpc.keepalive_permit_without_calls': 0,
@@ -118,8 +117,8 @@ class Channel {
             cancelSoon(call);
         }
     }
-    /** Dials if need be. False: after `patienceMs` it is still being dialled, which goes on. True: it is
-     * connected, or could not be, which the next call says. */
+    /** Connects if necessary. False: the attempt is still in progress after `patienceMs`, and continues. True: it has
+     * succeeded or failed; the next call reports a failure. */
     async dialled(patienceMs) {
         const channel = this.#client.getChannel();
         const until = Date.now() + patienceMs;
@@ -140,6 +139,6 @@ class Channel {
     }
 }
 exports.Channel = Channel;
-/** The bytes of a request, made once: a repeated call is the very same. */
+/** Encodes a request once, so that a retry sends identical bytes. */
 const encode = (method, request) => method.request.encode(request);
 exports.encode = encode;

@@ -13,7 +13,7 @@ export declare const groupOf: (id: string) => string;
 export interface Patience<Reply> {
     readonly giveUp: Deadline;
     readonly mayRepeat?: (failure: Failure) => boolean;
-    /** Otherwise the answer is asked for again. */
+    /** Whether the reply is final. Otherwise the call is retried. */
     readonly settled?: (reply: Reply) => boolean;
     readonly signal?: Signal | undefined;
     /** Default: the group of the request's gtrid, or the first. */
@@ -44,8 +44,8 @@ export declare class Coordinators {
     /** A promotion has found no leader, and no call has succeeded since. */
     leaderless: boolean;
     constructor(endpoints: readonly string[], tls: Tls | undefined, tryTimeoutMs: number);
-    /** Calls until the answer is settled, a failure may not be repeated, or patience ends; then answers
-     * the last failure. At least one try is made. Rejects with Interrupted alone. */
+    /** Retries until the reply is settled, a failure is not retryable, or the deadline expires. In the last two cases it
+     * returns the last failure. Makes at least one attempt. Rejects only with Interrupted. */
     call<Request, Reply>(method: Method<Request, Reply>, request: Draft<Request>, patience: Patience<Reply>): Promise<Answer<Reply>>;
     noteBegun({ gtrid, groups }: {
         gtrid: string;

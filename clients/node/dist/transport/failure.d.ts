@@ -4,8 +4,8 @@ import { AssentError, type ErrorDetails } from '../values/errors.js';
 export interface Failure {
     readonly code: status;
     readonly message: string;
-    /** The server itself said so (with an ErrorDetail, or by a code that only servers use), or it was never reached.
-     * Otherwise the error comes from the way there and back, and the request may or may not have had its effect. */
+    /** The server itself returned the error (with an ErrorDetail, or a code that only servers use), or was never reached.
+     * Otherwise it is a transport error, and the request may or may not have taken effect. */
     readonly clear: boolean;
     readonly neverSent: boolean;
     readonly reason: Reason;
@@ -15,15 +15,15 @@ export interface Failure {
 }
 /** An error as gRPC reports it. `detail` is an encoded ErrorDetail. */
 export declare function serviceError(code: number, details: string, detail?: Buffer): ServiceError;
-/** `doing` says what was tried and where; it begins the message. */
+/** `doing` names the operation and the server; it begins the message. */
 export declare function toFailure(error: ServiceError, doing: string): Failure;
-/** Of a call to an agent: the answer was lost on the way, or says to come back. */
+/** Whether a failed call to an agent is transient: the reply was lost, or the agent asks for a retry. */
 export declare function isPassing({ code, clear }: Failure): boolean;
-/** Begin may be repeated after an unclear answer: it costs an id, and what it began ends at its
- * deadline. */
+/** Begin may be retried after an ambiguous failure: that uses another id, and any transaction that it began expires at
+ * its deadline. */
 export declare const mayBeginAgain: ({ code }: Failure) => boolean;
-/** Commit, Rollback and Get: anything unforeseen leaves the outcome in doubt, so ask again, unless the
- * request itself is at fault. */
+/** Commit, Rollback and Get: any unexpected error leaves the outcome unknown, so retry unless the request itself is
+ * invalid. */
 export declare const mayAskAgain: ({ code }: Failure) => boolean;
 export declare const isDenied: ({ code }: Failure) => boolean;
 /** The error for work in a transaction that the access policy has denied. */

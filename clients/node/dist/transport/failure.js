@@ -5,7 +5,7 @@ exports.serviceError = serviceError;
 exports.toFailure = toFailure;
 exports.isPassing = isPassing;
 exports.toError = toError;
-// Why a call failed, read from gRPC's error, and whether it is worth another try.
+// Derives the cause of a failed call from gRPC's error, and decides whether to retry.
 const grpc_js_1 = require("@grpc/grpc-js");
 const messages_js_1 = require("../generated/messages.js");
 const errors_js_1 = require("../values/errors.js");
@@ -19,12 +19,12 @@ function serviceError(code, details, detail) {
     const known = Object.values(grpc_js_1.status).find((one) => Object.is(one, code)) ?? grpc_js_1.status.UNKNOWN;
     return Object.assign(new Error(details), { code: known, details, metadata });
 }
-// Codes that gRPC's own libraries never make up.
+// Codes that the gRPC libraries never generate themselves.
 const ONLY_SERVERS_SAY = new Set([
     grpc_js_1.status.INVALID_ARGUMENT, grpc_js_1.status.NOT_FOUND, grpc_js_1.status.ALREADY_EXISTS, grpc_js_1.status.FAILED_PRECONDITION,
     grpc_js_1.status.ABORTED, grpc_js_1.status.OUT_OF_RANGE, grpc_js_1.status.DATA_LOSS, grpc_js_1.status.PERMISSION_DENIED
 ]);
-/** Undefined if it is none: what other programs put there, such as a proxy, need not parse. */
+/** Undefined if the bytes do not parse: another program, such as a proxy, may have set them. */
 function decoded(type, bytes) {
     try {
         return type.decode(bytes);
@@ -47,16 +47,16 @@ function detailOf(error) {
         return undefined;
     return decoded(messages_js_1.ErrorDetail, bytes);
 }
-// What gRPC or this package says when it has no connection to send anything on.
+// The messages of gRPC and this package for a request that was not sent for lack of a connection.
 const NEVER_SENT = /^(No connection established|Name resolution failed|no connection within)/;
-// Without gRPC's own frame: "No connection established. Last error: Error: connect ECONNREFUSED 127.0.0.1:7400.
+// Removes gRPC's surrounding text: "No connection established. Last error: Error: connect ECONNREFUSED 127.0.0.1:7400.
 // Resolution note: ".
 function plain(details) {
     const [, inner] = /^No connection established\. Last error: (?:Error(?: \[\w+\])?: )?(.*?)\s*\.? Resolution note:/s
         .exec(details) ?? [];
     return inner === undefined ? details : `no connection: ${inner.replace(/ \(\d{4}-[^)]*\)$/, '')}`;
 }
-// What people can do about a connection that could not be made.
+// The remedy for a failed connection attempt.
 function hint(message) {
     if (message.includes('Last error: Failed to connect')) {
         return ': the server closed the connection immediately; it may require TLS and a client certificate signed by ' +
@@ -75,7 +75,7 @@ function hint(message) {
     }
     return '';
 }
-/** `doing` says what was tried and where; it begins the message. */
+/** `doing` names the operation and the server; it begins the message. */
 function toFailure(error, doing) {
     const detail = detailOf(error);
     const neverSent = detail === undefined && NEVER_SENT.test(error.details);
@@ -90,7 +90,7 @@ function toFailure(error, doing) {
         gtrid: detail?.gtrid ?? '',
     };
 }
-/** Of a call to an agent: the answer was lost on the way, or says to come back. */
+/** Whether a failed call to an agent is transient: the reply was lost, or the agent asks for a retry. */
 function isPassing({ code, clear }) {
     switch (code) {
         case grpc_js_1.status.UNAVAILABLE:
@@ -106,16 +106,16 @@ function isPassing({ code, clear }) {
             return false;
     }
 }
-/** Begin may be repeated after an unclear answer: it costs an id, and what it began ends at its
- * deadline. */
+/** Begin may be retried after an ambiguous failure: that uses another id, and any transaction that it began expires at
+ * its deadline. */
 const mayBeginAgain = ({ code }) => code === grpc_js_1.status.UNAVAILABLE || code === grpc_js_1.status.RESOURCE_EXHAUSTED || code === grpc_js_1.status.DEADLINE_EXCEEDED;
 exports.mayBeginAgain = mayBeginAgain;
 const REQUEST_IS_WRONG = new Set([
     grpc_js_1.status.INVALID_ARGUMENT, grpc_js_1.status.FAILED_PRECONDITION, grpc_js_1.status.PERMISSION_DENIED, grpc_js_1.status.UNAUTHENTICATED,
     grpc_js_1.status.UNIMPLEMENTED
 ]);
-/** Commit, Rollback and Get: anything unforeseen leaves the outcome in doubt, so ask again, unless the
- * request itself is at fault. */
+/** Commit, Rollback and Get: any unexpected error leaves the outcome unknown, so retry unless the request itself is
+ * invalid. */
 const mayAskAgain = ({ code }) => !REQUEST_IS_WRONG.has(code);
 exports.mayAskAgain = mayAskAgain;
 const isDenied = ({ code }) => code === grpc_js_1.status.PERMISSION_DENIED;

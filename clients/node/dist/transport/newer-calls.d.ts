@@ -7,7 +7,7 @@ export declare class NewerCalls {
     /** Whether the transaction's leader has recently lacked such a call. */
     isOutdated(gtrid: string): boolean;
     noteOutdated(gtrid: string): void;
-    /** As `Coordinators.call`. UNIMPLEMENTED is the answer of the leader. */
+    /** As `Coordinators.call`. An UNIMPLEMENTED failure comes from the leader. */
     call<Request, Reply>(method: Method<Request, Reply>, request: Draft<Request> & {
         gtrid: string;
     }, patience: Patience<Reply>): Promise<Answer<Reply>>;

@@ -18,7 +18,7 @@ class NewerCalls {
     /** Whether the transaction's leader has recently lacked such a call. */
     isOutdated(gtrid) { return Boolean(this.#outdated.get((0, coordinators_js_1.groupOf)(gtrid))?.left); }
     noteOutdated(gtrid) { this.#outdated.set((0, coordinators_js_1.groupOf)(gtrid), new time_js_1.Deadline(OUTDATED_MS)); }
-    /** As `Coordinators.call`. UNIMPLEMENTED is the answer of the leader. */
+    /** As `Coordinators.call`. An UNIMPLEMENTED failure comes from the leader. */
     async call(method, request, patience) {
         const { coordinators } = this;
         const { gtrid } = request;

@@ -7,10 +7,10 @@ export declare class Reports {
     /** With `unused` it reports the gtrids of unused transactions instead. */
     constructor(coordinators: Coordinators, field?: 'gids' | 'unused');
     add(gids: readonly string[]): void;
-    /** Takes the oldest of one group for a request that is about to go out. If it fails, `add` them again: reporting
-     * twice is harmless. */
+    /** Takes the oldest reports of one group for a request that is about to be sent. If it fails, `add` them again: a
+     * duplicate report is harmless. */
     take(group?: string): string[];
-    /** Sends those that are waiting now. */
+    /** Sends the queued reports. */
     flush(): Promise<void>;
     close(): Promise<void>;
 }

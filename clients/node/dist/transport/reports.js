@@ -1,8 +1,8 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
 exports.Reports = exports.REPORT_FOR_MS = void 0;
-// Reports the branches that this process has committed. A report travels with the next call to the coordinators,
-// or alone if none follows.
+// Reports the branches that this process has committed. A report is sent with the next call to the coordinators, or
+// separately if none follows.
 const messages_js_1 = require("../generated/messages.js");
 const time_js_1 = require("../values/time.js");
 const timers_js_1 = require("../values/timers.js");
@@ -10,7 +10,7 @@ const coordinators_js_1 = require("./coordinators.js");
 const failure_js_1 = require("./failure.js");
 exports.REPORT_FOR_MS = 1000;
 const ALONE_AFTER_MS = 250; // Well before finish_grace (2 s) has passed.
-// Outlasts an election: only a report tells a new leader the outcome of a one-phase commit.
+// Outlasts an election: a new leader learns the outcome of a one-phase commit only from a report.
 const RETRIED_FOR_MS = 30_000;
 const PER_CALL_MAX = 256;
 const WAITING_MAX = 16_384; // Beyond it new ones are dropped.
@@ -35,11 +35,11 @@ class Reports {
             this.#timer = undefined;
             this.flush().catch(() => undefined); // The client was closed.
         }, ALONE_AFTER_MS);
-        // A process that has nothing else to do may end.
+        // The timer must not keep the process alive.
         this.#timer.unref();
     }
-    /** Takes the oldest of one group for a request that is about to go out. If it fails, `add` them again: reporting
-     * twice is harmless. */
+    /** Takes the oldest reports of one group for a request that is about to be sent. If it fails, `add` them again: a
+     * duplicate report is harmless. */
     take(group = (0, coordinators_js_1.groupOf)(this.#waiting[0] ?? '')) {
         const taken = [];
         const rest = [];
@@ -48,7 +48,7 @@ class Reports {
         this.#waiting = rest;
         return taken;
     }
-    /** Sends those that are waiting now. */
+    /** Sends the queued reports. */
     async flush() {
         const calls = [];
         for (let some = this.take(); some.length > 0; some = this.take())

@@ -5,7 +5,7 @@ import type { Deadline } from '../values/time.js';
 import { type Failure } from './failure.js';
 export interface WorkFailure {
     readonly error: AssentError;
-    /** Set: the transaction can only roll back, and a commit will name this. */
+    /** If set, the transaction can only roll back, and a commit will report this cause. */
     readonly dooms?: AbortCause;
 }
 /** The transaction for which an agent is called. */
@@ -14,13 +14,13 @@ export interface Caller {
     readonly deadline: Deadline;
     readonly signal: Signal;
 }
-/** Where it happened, for the error. */
+/** The transaction and resource to name in the error. */
 export interface Place {
     readonly gtrid: string;
     readonly resource: string;
 }
-/** Of a call that was not answered with success in the end. `unclear`: some try may have had its effect,
- * so nothing short of an answer is harmless. */
+/** Classifies a call that has finally failed. `unclear`: an attempt may have taken effect, so no failure is
+ * harmless. */
 export declare function readFailure(failure: Failure, unclear: boolean, retriedMs: number, place: Place): WorkFailure;
-/** Of a statement that a database refused, or of a branch that votes no. */
+/** Classifies a statement that a database rejected, or a branch that votes no. */
 export declare function readRefusal(refusal: StatementErrorMessage | BranchRefusal, place: Place): WorkFailure;

@@ -2,14 +2,13 @@
 Object.defineProperty(exports, "__esModule", { value: true });
 exports.readFailure = readFailure;
 exports.readRefusal = readRefusal;
-// What a failed piece of work means for its transaction: whether the caller may go on, or can only roll
-// back.
+// Maps a failed call or statement to its effect on the transaction: the caller may continue, or can only roll back.
 const grpc_js_1 = require("@grpc/grpc-js");
 const database_errors_js_1 = require("../generated/database-errors.js");
 const errors_js_1 = require("../values/errors.js");
 const failure_js_1 = require("./failure.js");
-/** Of a call that was not answered with success in the end. `unclear`: some try may have had its effect,
- * so nothing short of an answer is harmless. */
+/** Classifies a call that has finally failed. `unclear`: an attempt may have taken effect, so no failure is
+ * harmless. */
 function readFailure(failure, unclear, retriedMs, place) {
     const harmless = (code) => {
         const retryable = code === 'UNAVAILABLE' || (code === 'LIMIT' && failure.code === grpc_js_1.status.RESOURCE_EXHAUSTED);
@@ -22,7 +21,7 @@ function readFailure(failure, unclear, retriedMs, place) {
         return doomed('AGENT_UNREACHABLE', 'UNAVAILABLE', ` (no definite reply within ${retriedMs} ms; the request may or may not have been executed)`);
     }
     switch (failure.code) {
-        // The doors promise that nothing was done.
+        // With these codes, the API guarantees that the request had no effect.
         case grpc_js_1.status.INVALID_ARGUMENT:
             return harmless(failure.reason === 'LIMIT' ? 'LIMIT' : 'INVALID_ARGUMENT');
         case grpc_js_1.status.RESOURCE_EXHAUSTED:
@@ -44,12 +43,12 @@ function readFailure(failure, unclear, retriedMs, place) {
             return doomed('BRANCH_LOST', 'NOT_ACTIVE');
     }
 }
-// Without the agent's own frame, since the error says the same: "statement of GID on bank_pg: ERROR:  ... (23505)".
+// Removes the agent's prefix and suffix, which the error repeats: "statement of GID on bank_pg: ERROR: ... (23505)".
 const plain = (message, code) => {
     const inner = message.replace(/^statement (?:of assent:\S+?(?: on \w+)?|failed): (?:ERROR: +)?/, '');
     return code && inner.endsWith(` (${code})`) ? inner.slice(0, -code.length - 3) : inner;
 };
-/** Of a statement that a database refused, or of a branch that votes no. */
+/** Classifies a statement that a database rejected, or a branch that votes no. */
 function readRefusal(refusal, place) {
     const { cause, databaseCode, message } = refusal;
     const statement = 'branchDoomed' in refusal;

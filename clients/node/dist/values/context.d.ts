@@ -1,4 +1,4 @@
-/** The header, or the key of gRPC's metadata, that carries it. */
+/** The header, or gRPC metadata key, that carries the transaction's context. */
 export declare const TRANSACTION_HEADER = "assent-transaction";
 /** Stands for the gtrid in the test mode. No coordinator accepts it. */
 export declare const TEST_GTRID = "test-mode";

@@ -1,6 +1,6 @@
 "use strict";
-// Dates as databases write them. A time without a zone is taken as pg and mysql2 take it: as the
-// process's own, or as UTC where that is asked for.
+// The databases' text formats of dates. As in pg and mysql2, a time without a zone is interpreted in the process's time
+// zone, or in UTC if requested.
 Object.defineProperty(exports, "__esModule", { value: true });
 exports.readDate = readDate;
 exports.writeDate = writeDate;
@@ -8,7 +8,7 @@ const DAY = /(\d{4,6})-(\d\d)-(\d\d)/;
 const TIME = /(?:[ T](\d\d):(\d\d):(\d\d)(?:\.(\d{1,6}))?)?/;
 const OFFSET = /(?:([+-])(\d\d)(?::(\d\d))?(?::(\d\d))?)?/;
 const FORM = new RegExp(`^${DAY.source}${TIME.source}${OFFSET.source}$`);
-/** What no Date can hold stays text: infinity, 0000-00-00, years before our era. */
+/** Values that a Date cannot represent remain text: infinity, 0000-00-00, and years BC. */
 function readDate(text, form) {
     const match = form === 'text' ? null : FORM.exec(text);
     if (!match)
@@ -36,9 +36,9 @@ function readDate(text, form) {
     return Number.isNaN(date.getTime()) ? text : date;
 }
 const digits = (number, length = 2) => String(number).padStart(length, '0');
-/** With its offset on PostgreSQL, which is then right for every type; MariaDB and MySQL take none. */
+/** Includes the UTC offset on PostgreSQL, which is correct for every type. MariaDB and MySQL get no offset. */
 function writeDate(date, form, postgres) {
-    // So moved, the parts in UTC are those of the wanted zone.
+    // After this shift, the UTC fields are those of the requested zone.
     const offset = form === 'utc' ? 0 : -date.getTimezoneOffset();
     const moved = new Date(date.getTime() + offset * 60_000);
     const year = moved.getUTCFullYear();

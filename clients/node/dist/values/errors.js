@@ -13,14 +13,14 @@ class AssentError extends Error {
         this.retryable = details.retryable ?? false;
         const { gtrid, resource, branchCause, databaseCode = '' } = details;
         const [errno, state] = databaseCode.includes('/') ? databaseCode.split('/') : [undefined, databaseCode];
-        // What is not known is left out, so that a printed error shows what there is.
+        // Unknown fields are omitted, so that a printed error shows only the known ones.
         if (gtrid)
             this.gtrid = gtrid;
         if (resource)
             this.resource = resource;
         if (branchCause && branchCause !== 'UNSPECIFIED')
             this.branchCause = branchCause;
-        // Agents put words of their own there, where no database has said anything.
+        // Agents set a code of their own if the error does not come from a database.
         if (state && /^[0-9A-Z]{5}$/.test(state))
             this.sqlState = state;
         if (errno !== undefined)

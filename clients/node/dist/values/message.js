@@ -1,7 +1,7 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
 exports.toMessage = toMessage;
-// Builds a message from the arguments of `publish`, and refuses what no destination would accept.
+// Builds a message from the arguments of `publish`, and rejects values that no destination would accept.
 const node_crypto_1 = require("node:crypto");
 const errors_js_1 = require("./errors.js");
 const options_js_1 = require("./options.js");

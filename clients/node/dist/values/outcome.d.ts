@@ -33,13 +33,13 @@ export interface Outcome {
 }
 export declare const UNKNOWN: Outcome;
 export declare const unknownBecause: (why: string) => Outcome;
-/** A word of a newer coordinator counts as UNKNOWN. */
+/** An unrecognized value from a newer coordinator counts as UNKNOWN. */
 export declare const wordOf: (outcome: OutcomeName) => OutcomeWord;
 export declare const isSettled: ({ outcome }: {
     outcome: OutcomeName;
 }) => boolean;
 export declare function isTransientAbort({ reason, branchCause }: Pick<Abort, 'reason' | 'branchCause'>): boolean;
-/** Of Commit, Batch, Rollback or the calls of a join. */
+/** Reads the reply to Commit, Batch, Rollback or a call of a join. */
 export declare function readReply(reply: CommitReply | RollbackReply): Outcome;
-/** Of Get. */
+/** Reads the transaction in a reply to Get. */
 export declare function readTransaction(transaction: Transaction): Outcome;

@@ -4,12 +4,12 @@ exports.isSettled = exports.wordOf = exports.unknownBecause = exports.UNKNOWN = 
 exports.isTransientAbort = isTransientAbort;
 exports.readReply = readReply;
 exports.readTransaction = readTransaction;
-// What became of a transaction, as the coordinators tell it.
+// The outcome of a transaction, as the coordinators report it.
 const database_errors_js_1 = require("../generated/database-errors.js");
 exports.UNKNOWN = { outcome: 'UNKNOWN', applied: false, pending: [], heuristic: false };
 const unknownBecause = (why) => ({ ...exports.UNKNOWN, why });
 exports.unknownBecause = unknownBecause;
-/** A word of a newer coordinator counts as UNKNOWN. */
+/** An unrecognized value from a newer coordinator counts as UNKNOWN. */
 const wordOf = (outcome) => outcome === 'UNSPECIFIED' ? 'UNKNOWN' : outcome;
 exports.wordOf = wordOf;
 const isSettled = ({ outcome }) => (0, exports.wordOf)(outcome) !== 'UNKNOWN';
@@ -25,7 +25,7 @@ function isTransientAbort({ reason, branchCause }) {
         case 'DEADLOCK':
         case 'JOIN_UNFINISHED':
             return true;
-        // Also told of a branch that a refused statement has ended.
+        // Also reported for a branch that a failed statement has ended.
         case 'BRANCH_LOST':
             return branchCause === 'UNSPECIFIED' || (0, database_errors_js_1.isRetryable)(branchCause);
         case 'BRANCH_VOTED_NO':
@@ -45,7 +45,7 @@ const readAbort = (abort) => ({
     message: abort?.message ?? '',
 });
 const readPending = ({ resource, gid, reason }) => ({ resource, gid, reason });
-/** Of Commit, Batch, Rollback or the calls of a join. */
+/** Reads the reply to Commit, Batch, Rollback or a call of a join. */
 function readReply(reply) {
     const outcome = (0, exports.wordOf)(reply.outcome);
     const commit = 'applied' in reply ? reply : undefined;
@@ -57,7 +57,7 @@ function readReply(reply) {
         abort: outcome === 'ABORTED' ? readAbort(reply.abort) : undefined,
     };
 }
-/** Of Get. */
+/** Reads the transaction in a reply to Get. */
 function readTransaction(transaction) {
     const outcome = (0, exports.wordOf)(transaction.outcome);
     const committing = outcome === 'COMMITTED' ?

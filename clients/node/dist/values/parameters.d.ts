@@ -7,11 +7,11 @@ import { Decimal } from './decimal.js';
 export type Parameter = null | boolean | number | bigint | string | Uint8Array | Date | Decimal | {
     toFixed(): string;
 } | readonly unknown[] | object;
-/** What the form of a parameter depends on. */
+/** The settings that determine the encoding of a parameter. */
 export interface ParameterForm {
     readonly postgres: boolean;
     readonly dates: DateForm;
 }
-/** Whether some parameter is written in another way on PostgreSQL than on MariaDB and MySQL. */
+/** Whether any parameter is encoded differently on PostgreSQL than on MariaDB and MySQL. */
 export declare const needKind: (parameters: readonly unknown[]) => boolean;
 export declare const toValues: (parameters: readonly unknown[], form: ParameterForm) => Draft<Value>[];

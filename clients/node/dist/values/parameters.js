@@ -1,15 +1,15 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
 exports.toValues = exports.needKind = void 0;
-// Parameters of statements: JavaScript's values as the protocol has them. They travel beside the SQL
-// and never become a part of it.
+// Converts statement parameters from JavaScript values to protocol values. They are sent separately from the SQL, and
+// are never interpolated into it.
 const node_util_1 = require("node:util");
 const dates_js_1 = require("./dates.js");
 const decimal_js_1 = require("./decimal.js");
 const errors_js_1 = require("./errors.js");
 const INT64_MAX = 2n ** 63n - 1n;
 const LONE_SURROGATE = /\p{Surrogate}/u;
-/** Whether some parameter is written in another way on PostgreSQL than on MariaDB and MySQL. */
+/** Whether any parameter is encoded differently on PostgreSQL than on MariaDB and MySQL. */
 const needKind = (parameters) => parameters.some((value) => node_util_1.types.isDate(value) || Array.isArray(value));
 exports.needKind = needKind;
 const toValues = (parameters, form) => parameters.map((value, index) => toValue(value, `parameter ${index + 1}`, form));
@@ -46,7 +46,7 @@ function fromNumber(value, name) {
         throw (0, errors_js_1.invalid)(`${name} is ${value}, which exceeds the safe integer range: pass a bigint, ` +
             `such as BigInt('${BigInt(value)}')`);
     }
-    // Exactly the digits that people see; else MariaDB and MySQL would compute with floating point.
+    // Send the printed digits as an exact number. Otherwise MariaDB and MySQL would compute in floating point.
     const digits = (0, decimal_js_1.withoutExponent)(String(value));
     return /^-?[\d.]+$/.test(digits) ? exact(digits) : { real: value };
 }
@@ -79,7 +79,7 @@ function fromObject(value, name, form) {
         throw (0, errors_js_1.invalid)(`${name} can't be written as JSON: ${(0, errors_js_1.messageOf)(error)}`);
     }
 }
-// PostgreSQL's own form of an array: {"a","b",NULL}.
+// PostgreSQL's array literal: {"a","b",NULL}.
 function toArrayText(array, name, form) {
     const items = array.map((item, index) => {
         if (Array.isArray(item))

@@ -1,2 +1,2 @@
-/** Reads it; each element that is not NULL goes through `element`. */
+/** Parses an array, and converts each non-NULL element with `element`. */
 export declare function readArray(text: string, element: (text: string) => unknown): unknown[];

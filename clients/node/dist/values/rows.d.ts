@@ -19,7 +19,7 @@ export interface RowStream<Row = AnyRow> extends AsyncGenerator<Row, void, void>
     /** As in Result, once all rows have been read. */
     readonly moreResults?: readonly Result[];
 }
-/** Reads the rows under those columns, each as an object. */
+/** Returns a function that converts a row with these columns to an object. */
 export declare function rowReader(columns: readonly ColumnMessage[], dates: DateForm): (row: RowMessage) => AnyRow;
 export declare function readMoreResults(sets: readonly ResultSet[] | undefined, dates: DateForm): Pick<Result, 'moreResults'>;
 export declare function readResult<Row>(result: StatementResult, dates: DateForm): Result<Row>;

@@ -5,14 +5,14 @@ exports.readMoreResults = readMoreResults;
 exports.readResult = readResult;
 const dates_js_1 = require("./dates.js");
 const pg_array_js_1 = require("./pg-array.js");
-// By PostgreSQL's numbers, which are fixed for ever. Arrays have no names of their own in results.
+// By PostgreSQL's type OIDs, which never change. Results do not name array types.
 const ARRAYS = {
     'oid 1000': 'bool', 'oid 1001': 'bytea', 'oid 1005': 'int4', 'oid 1007': 'int4', 'oid 1016': 'int8',
     'oid 1009': 'text', 'oid 1014': 'text', 'oid 1015': 'text', 'oid 1021': 'float8', 'oid 1022': 'float8',
     'oid 1115': 'timestamp', 'oid 1182': 'date', 'oid 1185': 'timestamptz', 'oid 1231': 'numeric',
     'oid 2951': 'uuid', 'oid 199': 'json', 'oid 3807': 'jsonb',
 };
-// Of what arrives as text, or stands in an array.
+// The parser for a value that arrives as text, or is an array element.
 function textReader(type, dates) {
     switch (type) {
         case 'date':
@@ -40,7 +40,7 @@ function reader(type, dates) {
     const readElement = element && (ELEMENTS[element] ?? textReader(element, dates) ?? String);
     const readText = readElement ? (text) => (0, pg_array_js_1.readArray)(text, readElement) :
         textReader(type, dates);
-    // 64 bits are more than a number holds; whoever computes must not depend on how large it happens to be.
+    // A number cannot hold 64 bits. These types are always bigint, so that the type does not depend on the value.
     const large = type === 'int8' || type.startsWith('BIGINT');
     return (value) => {
         if (value.integer !== undefined)
@@ -50,10 +50,10 @@ function reader(type, dates) {
         return value.real ?? value.boolean ?? value.blob ?? null;
     };
 }
-/** Reads the rows under those columns, each as an object. */
+/** Returns a function that converts a row with these columns to an object. */
 function rowReader(columns, dates) {
     const readers = columns.map(({ name, type }) => [name, reader(type, dates)]);
-    // fromEntries makes a column called __proto__ one like any other.
+    // fromEntries treats a column named __proto__ as an ordinary property.
     return ({ values }) => Object.fromEntries(readers.map(([name, read], index) => [name, read(values[index] ?? NULL)]));
 }
 const NULL = { decimal: false };

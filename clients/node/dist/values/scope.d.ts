@@ -54,7 +54,7 @@ export declare const currentTask: () => Task | undefined;
 /** The mark of a plain transaction of a framework or a driver. A task, a scope and `outside` begin without one. */
 export declare const currentMark: () => object | undefined;
 export declare const withMark: <T>(mark: object, work: () => T) => T;
-/** Marks the rest of the running code, and whatever that starts or awaits. */
+/** Marks the rest of the running code, and everything that it starts or awaits. */
 export declare function setMark(mark: object): void;
 export declare const inTask: <T>(task: Task, work: () => T) => T;
 export declare const inScope: <T>(tx: Scope['tx'], enlistments: ScopeOwner, work: () => T) => T;

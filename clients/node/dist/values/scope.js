@@ -20,7 +20,7 @@ const currentMark = () => storage.getStore()?.mark;
 exports.currentMark = currentMark;
 const withMark = (mark, work) => storage.run({ ...storage.getStore(), mark }, work);
 exports.withMark = withMark;
-/** Marks the rest of the running code, and whatever that starts or awaits. */
+/** Marks the rest of the running code, and everything that it starts or awaits. */
 function setMark(mark) { storage.enterWith({ ...storage.getStore(), mark }); }
 const inTask = (task, work) => storage.run({ scope: (0, exports.currentScope)(), task }, work);
 exports.inTask = inTask;

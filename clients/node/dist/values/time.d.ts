@@ -5,16 +5,15 @@ export declare class Deadline {
     /** Whole milliseconds, never negative. */
     get left(): number;
 }
-/** The caller's signal ended a call or a pause: `reason` is the signal's. What was asked may have been
- * done. */
+/** The caller's signal interrupted a call or a sleep; `reason` is the signal's. The request may have taken effect. */
 export declare class Interrupted extends Error {
     readonly reason: unknown;
     constructor(reason: unknown);
 }
-/** Rejects with Interrupted alone. */
+/** Rejects only with Interrupted. */
 export declare function sleep(ms: number, signal?: Signal): Promise<void>;
-/** Pauses between tries: doubling from 10 ms, with jitter so that many clients don't come back in one
- * wave, and never shorter than the server asked for. */
+/** Delays between retries. They double from 10 ms, have jitter so that clients do not retry simultaneously, and are
+ * never shorter than the server requested. */
 export declare class Backoff {
     #private;
     readonly most: number;
@@ -22,7 +21,7 @@ export declare class Backoff {
     next(atLeast?: number): number;
 }
 export declare function rethrowInterrupted(error: unknown): never;
-/** Whether `work` settles before the time is up or the signal is aborted. Never rejects. */
+/** Whether `work` settles before the timeout expires or the signal is aborted. Never rejects. */
 export declare function finishesWithin(work: Promise<unknown>, ms: number, signal?: Signal): Promise<boolean>;
 /** Orders levels, savepoints, statements and calls. */
 export declare const tick: () => number;

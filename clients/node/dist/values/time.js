@@ -4,7 +4,7 @@ exports.tick = exports.Backoff = exports.Interrupted = exports.Deadline = void 0
 exports.sleep = sleep;
 exports.rethrowInterrupted = rethrowInterrupted;
 exports.finishesWithin = finishesWithin;
-// Times are counted from now on the monotonic clock; wall time plays no part.
+// Deadlines and delays. They use the monotonic clock, never the wall clock.
 const patch_js_1 = require("./patch.js");
 const timers_js_1 = require("./timers.js");
 class Deadline {
@@ -16,8 +16,7 @@ class Deadline {
     }
 }
 exports.Deadline = Deadline;
-/** The caller's signal ended a call or a pause: `reason` is the signal's. What was asked may have been
- * done. */
+/** The caller's signal interrupted a call or a sleep; `reason` is the signal's. The request may have taken effect. */
 class Interrupted extends Error {
     reason;
     constructor(reason) {
@@ -26,14 +25,14 @@ class Interrupted extends Error {
     }
 }
 exports.Interrupted = Interrupted;
-/** Rejects with Interrupted alone. */
+/** Rejects only with Interrupted. */
 async function sleep(ms, signal) {
     await finishesWithin(new Promise(patch_js_1.ignore), ms, signal);
     if (signal?.aborted)
         throw new Interrupted(signal.reason);
 }
-/** Pauses between tries: doubling from 10 ms, with jitter so that many clients don't come back in one
- * wave, and never shorter than the server asked for. */
+/** Delays between retries. They double from 10 ms, have jitter so that clients do not retry simultaneously, and are
+ * never shorter than the server requested. */
 class Backoff {
     most;
     #next = 10;
@@ -48,7 +47,7 @@ class Backoff {
 }
 exports.Backoff = Backoff;
 function rethrowInterrupted(error) { throw error instanceof Interrupted ? error.reason : error; }
-/** Whether `work` settles before the time is up or the signal is aborted. Never rejects. */
+/** Whether `work` settles before the timeout expires or the signal is aborted. Never rejects. */
 function finishesWithin(work, ms, signal) {
     return new Promise((resolve) => {
         const end = (finished) => {

@@ -5,7 +5,7 @@ exports.Message = void 0;
 // message there is no need for a protobuf library, which would take longer to load than all the rest
 // of this package.
 const node_util_1 = require("node:util");
-// How a field stands on the wire.
+// The wire types.
 const VARINT = 0, FIXED64 = 1, LENGTH = 2, FIXED32 = 5;
 function wireOf(kind) {
     if (kind === 'double')
@@ -167,7 +167,7 @@ class Message {
         while (reader.more) {
             const tag = Number(reader.unsigned());
             const field = this.#byNumber.get(Math.floor(tag / 8));
-            // Of a newer server.
+            // Skip the fields of a newer server.
             if (!field || wireOf(field[2]) !== tag % 8) {
                 reader.skip(tag % 8);
                 continue;
@@ -225,6 +225,6 @@ function read(reader, kind) {
     if (kind instanceof Message)
         return kind.decode(reader.block());
     const value = reader.unsigned();
-    // A name that only a newer server knows counts as none.
+    // An unknown enumeration value from a newer server is read as the default.
     return typeof kind === 'string' ? value : kind[Number(value)] ?? kind[0];
 }

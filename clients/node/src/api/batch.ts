@@ -27,11 +27,11 @@ export interface ResourceStatement extends BatchStatement {
 
 export interface BatchOptions
   extends Pick<BeginOptions, 'label' | 'clientKey' | 'timeoutMs' | 'protocol' | 'traceparent'> {
-  /** In every database. Default: the database's own. */
+  /** The isolation level in every database. Default: each database's default. */
   isolation?: Isolation;
   /** No new attempt starts after this time. Default: 30 s. */
   retryForMs?: number;
-  /** Once the batch was sent it only cancels the wait, with UnknownOutcomeError. */
+  /** After the batch was sent, it cancels only the wait, with UnknownOutcomeError. */
   signal?: AbortSignal;
 }
 
@@ -68,7 +68,7 @@ function abortOf({gtrid, failedStatement}: BatchReply, abort: Abort): AbortedErr
 }
 
 export class BatchCall {
-  /** A try got no answer, so it may have committed or may still do so. No later refusal or abort disproves that. */
+  /** An attempt got no reply, so it may have committed or may still do so. No later refusal or abort disproves that. */
   #lost = false;
 
   private constructor(readonly links: Links, readonly request: Draft<BatchRequest>, readonly signal?: AbortSignal,

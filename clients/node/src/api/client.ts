@@ -169,7 +169,7 @@ export abstract class CoreClient {
         result = await tx.runFunction(work);
       } catch (thrown) {
         const error = await tx.giveUp(thrown);
-        // A function that has committed by hand must not run again.
+        // A function that has committed manually must not run again.
         if (tx.commitSent || error instanceof AtomicityViolatedError) return {error, transient: false};
         const transient = isRetryableAbort(error) || isTransientError('STATEMENT', error) ||
           tx.causedByTransient(error);
@@ -178,7 +178,7 @@ export abstract class CoreClient {
       await tx.commitIn(task, options);
       return {result};
     } catch (error) {
-      // Without a transaction it was a pool that had no connection to lend.
+      // Without a transaction, the error comes from a pool that could not provide a connection.
       const transient = isRetryableAbort(error) || (!tx && causesOf(error).some(isTransientConnectError));
       return {error, transient, notBegun: !tx};
     } finally {
@@ -258,7 +258,7 @@ export abstract class CoreClient {
     try {
       await reports.flush();  // The leader learns of a one-phase commit from its report.
       const {reply, failure} = await coordinators.call(Get, {gtrid}, {
-        // While a group chooses its leader, nobody has the answer.
+        // During a leader election, no node can report the outcome.
         giveUp: new Deadline(Math.max(waitMs, beginForMs)),
         settled: ({transaction}) => waitMs === 0 || wordOf(transaction?.outcome ?? 'UNKNOWN') !== 'UNKNOWN',
         signal,

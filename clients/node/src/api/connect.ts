@@ -71,7 +71,7 @@ export interface ClientOptions {
   testMode?: boolean;
 }
 
-// The longest wait for one answer. Commit may take prepare_timeout and apply_wait of the coordinator: 10 s and 5 s.
+// The timeout of one attempt. Commit may take prepare_timeout and apply_wait of the coordinator: 10 s and 5 s.
 const TRY_TIMEOUT_MS = 20_000;
 
 const CLIENT_OPTIONS: OptionTypes<ClientOptions> = {

@@ -1,6 +1,6 @@
-// Tells the retry of a keyed join from another service's request with the same key. The leader can't, if a service has
-// no name, and a default fingerprint would differ from that of a replica of 0.4.0. The first join therefore stores its
-// origin after its result, where 0.4.0 does not look.
+// Distinguishes the retry of a keyed join from another service's request with the same key. The leader cannot if a
+// service has no name, and a default fingerprint would differ from that of a replica of 0.4.0. The first join therefore
+// stores its origin after its result, where 0.4.0 ignores it.
 import {createHash, randomUUID} from 'node:crypto';
 import {readFileSync} from 'node:fs';
 import {basename, dirname, join, relative} from 'node:path';

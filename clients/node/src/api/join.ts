@@ -1,4 +1,4 @@
-// Runs a function as a join: work in a caller's transaction that counts whole or not at all.
+// Runs a function as a join: work in a caller's transaction that commits completely or not at all.
 import {createHash} from 'node:crypto';
 import {basename} from 'node:path';
 import {checkConnections, type Connections} from '../branch/connections.js';
@@ -39,7 +39,7 @@ export interface JoinOptions<Own extends Connections = Connections> {
   onReceipt?: ((receipt: string) => unknown) | undefined;
 }
 
-/** What a scope or the middleware adds to a join. */
+/** The settings that a scope or the middleware adds to a join. */
 export interface JoinStyle<T> {
   /** With safeguards, its sessions stay open for the transaction's next call. */
   readonly parks?: boolean;
@@ -48,7 +48,7 @@ export interface JoinStyle<T> {
   readonly handler?: unknown;
   /** The header Host of the middleware's request. */
   readonly host?: string | undefined;
-  /** Has another worker of this server handle the request. */
+  /** Forwards the request to another worker of this server. */
   readonly passOn?: (holder: string, forMs: number) => Promise<T>;
 }
 

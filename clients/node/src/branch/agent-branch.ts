@@ -1,5 +1,4 @@
-// Work in one database on a session that its agent holds. Calls run one after another, in the order in
-// which they were made.
+// A branch on a database session that an agent holds. Calls run one at a time, in the order of submission.
 import {Execute, ExecuteStream, Open, type BranchVerdict, type Column, type ExecutePart, type ResultSet, type Row,
   type Statement, type StatementResult} from '../generated/messages.js';
 import {DEADLINE_SLACK_MS, sizeProblem, type Agent} from '../transport/agents.js';
@@ -29,7 +28,7 @@ export interface BranchOptions {
 export interface Work {
   readonly sql: string;
   readonly parameters: readonly unknown[];
-  /** A failure undoes this statement alone, and the transaction lives on. */
+  /** A failure undoes only this statement, and the transaction continues. */
   readonly keepOnError?: boolean | undefined;
 }
 
@@ -48,26 +47,26 @@ function check(options: BranchOptions): void {
 }
 
 export class AgentBranch {
-  #gid: string | undefined;  // Set: it is open.
-  #seq = 0;  // Of the last call that ran statements.
+  #gid: string | undefined;  // Set once the branch is open.
+  #seq = 0;  // The sequence number of the last call that ran statements.
   #prepared = false;
   #last: Promise<unknown> = Promise.resolve();
-  #agent: Agent | undefined;  // The one that has opened it.
+  #agent: Agent | undefined;  // The agent that opened the branch.
 
   constructor(readonly resource: string, readonly options: BranchOptions, readonly state: SharedState,
     readonly links: Links, readonly nextOpenId: () => string) {
     check(options);
   }
 
-  /** Opens it, unless it is. */
+  /** Opens the branch, unless it is already open. */
   open(): Promise<void> {
     return this.#inTurn(async () => {
       if (this.#gid === undefined) await this.#open([], false);
     });
   }
 
-  /** Runs statements in one call; the first call is Open. `last`: it is the last work here, and the
-   * agent prepares at once. */
+  /** Runs statements in one call; the first call is Open. `last`: no further statements follow, so the agent prepares
+   * the branch immediately. */
   run(works: readonly (Work | WorkByKind)[], last: boolean): Promise<StatementResult[]> {
     return this.#inTurn(async () => {
       const statements = [];
@@ -88,8 +87,8 @@ export class AgentBranch {
     });
   }
 
-  /** The rows as the database gives them, with their columns. Whoever stops early lets the rest be read
-   * and dropped. It is not repeated: after a lost answer the transaction can only roll back. */
+  /** Yields rows as they arrive, with their columns. If the caller stops early, the remaining rows are read and
+   * discarded. The call is not retried: after a lost reply the transaction can only roll back. */
   async* stream(work: Work): AsyncGenerator<Part, void, void> {
     let leave = (): void => undefined;
     await new Promise<void>((enter, refuse) => {
@@ -127,7 +126,7 @@ export class AgentBranch {
         if (value?.error) refused = this.#fail(readRefusal(value.error, this.#place));
         return value ?? undefined;
       } catch (error) {
-        if (end) return undefined;  // The result is whole, whatever becomes of the call's own end.
+        if (end) return undefined;  // The result is complete, regardless of the call's final status.
         if (!isServiceError(error)) throw this.#interrupted(error);
         const failure = toFailure(error, `ExecuteStream on ${this.resource} at agent ${channel.endpoint}`);
         throw this.#fail(readFailure(failure, begun, 0, this.#place));
@@ -140,7 +139,7 @@ export class AgentBranch {
         if (rows.length + moreResults.length > 0) yield {columns, rows, moreResults};
       }
     } finally {
-      // Of a loop that was left early.
+      // Drains the stream if the caller left the loop early.
       while (!end && !this.state.doomed && !this.state.signal.aborted && await next()) continue;
     }
     if (refused) throw refused;
@@ -161,7 +160,7 @@ export class AgentBranch {
 
   async #isPostgres(): Promise<boolean> {
     const {kinds} = this.links;
-    // An agent that does not serve the resource says so best.
+    // Opening the branch first gives the clearest error if the agent does not serve the resource.
     if (!kinds.knows(this.resource) && this.#gid === undefined) await this.#open([], false);
     return kinds.isPostgres(this.resource, this.state.gtrid);
   }
@@ -216,7 +215,7 @@ export class AgentBranch {
     return error;
   }
 
-  /** What the caller's signal ended may have been done. */
+  /** A call that the caller's signal interrupted may have taken effect. */
   #interrupted(error: unknown): unknown {
     if (!(error instanceof Interrupted)) return error;
     this.state.doom('CLIENT_ROLLBACK', error.reason);

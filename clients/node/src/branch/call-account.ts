@@ -1,4 +1,4 @@
-// What a caller has seen of its collected calls (docs/internals/resumed-joins.md, Receipts).
+// A caller's record of its collected calls (docs/internals/resumed-joins.md, Receipts).
 import {randomUUID} from 'node:crypto';
 import type {CallAccount as Account} from '../generated/messages.js';
 import type {Receipt} from '../values/receipts.js';

@@ -1,5 +1,5 @@
-// Connections of the application's own: of pg, of mysql2, and of any driver that can run a text. Pools
-// lend one for as long as a transaction lasts.
+// The application's connections: those of pg, mysql2, or any driver that can run SQL text. A connection from a pool
+// stays checked out for the duration of the transaction.
 import type {EventEmitter} from 'node:events';
 import {types} from 'node:util';
 import {enlisted, refusing} from '../drivers/borrower.js';
@@ -80,7 +80,7 @@ const GRACE_MS = 1000;
 const unresponsive = (signal?: Signal): Error => signal?.aborted ? signal.reason as Error :
   Object.assign(new Error('the database did not respond, and the connection was closed'), {code: 'ETIMEDOUT'});
 
-/** A connection for the time of one transaction. */
+/** A connection that is held for the duration of one transaction. */
 export class Held {
   /** Set by `identify`. */
   session!: Session;
@@ -143,13 +143,13 @@ export class Held {
 
   get closed(): boolean { return this.#closed; }
 
-  /** Costs one query for each connection, which a local transaction must not pay. */
+  /** Costs one query for each connection, so local transactions skip it. */
   async identify(waitMs: number, signal?: Signal): Promise<void> {
     this.session = Session.known(this.driver) ??
       await this.within(() => Session.identify(this.driver), waitMs + DEADLINE_SLACK_MS, signal);
   }
 
-  /** Returns what the application works with. */
+  /** Returns the connection object that the application uses. */
   lend(guard: Guard, source: Connectable): object {
     const {connection} = this.driver;
     this.#guard ??= guard;
@@ -207,7 +207,7 @@ export class Held {
     this.close();
   }
 
-  /** It may still stand in the transaction, so nobody must get it. */
+  /** Closes a connection that may still be in the transaction, so that it is not reused. */
   close(): void {
     if (!this.#closed) outside(() => this.driver.close()).catch(ignore);
     this.#closed = true;

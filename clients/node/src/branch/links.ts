@@ -1,4 +1,4 @@
-// What all transactions of a client share.
+// The state that all transactions of a client share.
 import {GetStatus} from '../generated/messages.js';
 import type {Agents} from '../transport/agents.js';
 import type {Attendance} from '../transport/attendance.js';
@@ -24,7 +24,7 @@ export interface Holding {
   readonly max: number;
   readonly ms: number;
   readonly branches: Set<{readonly state: {readonly gtrid: string}; readonly resource: string}>;
-  /** One for each join. It resolves when the leader was told that its branches are finished or released. */
+  /** One for each join. It resolves when its branches have been reported to the leader as finished or released. */
   readonly running: Set<Promise<void>>;
 }
 
@@ -69,7 +69,7 @@ export interface Links extends Enlisting {
   readonly commitForMs: number;
 }
 
-/** Which kind of database each resource is, as the coordinators have heard of its agent. */
+/** The database kind of each resource, as its agent reported it to the coordinators. */
 export class Kinds {
   readonly #kinds = new Map<string, string>();
   constructor(readonly coordinators: Coordinators) {}

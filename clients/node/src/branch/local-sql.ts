@@ -1,4 +1,5 @@
-// The SQL of a transaction that no coordinator knows yet, and of its promotion (docs/internals/promotion.md).
+// The SQL of a transaction that is not yet registered with a coordinator, and of its promotion
+// (docs/internals/promotion.md).
 import {randomBytes} from 'node:crypto';
 import {hasCondition} from '../drivers/driver-errors.js';
 import type {Driver} from '../drivers/driver.js';

@@ -1,6 +1,5 @@
-// Branches that live on connections of the application's own. The rules that bind an application
-// (docs/internals/protocols.md, section 5) are kept here: a branch that may be prepared is never ended before the
-// outcome is known.
+// Branches on the application's connections. This module implements the rules for applications
+// (docs/internals/protocols.md, section 5): a branch that may be prepared is never ended before the outcome is known.
 import type {Operation, StatementKind} from '../drivers/borrower.js';
 import {codeOf, driverFailure, hasCondition, hasTransientCause, isDriverTimeout, isNotPrimary, isSessionBusy}
   from '../drivers/driver-errors.js';
@@ -27,10 +26,10 @@ import type {SharedState} from './shared-state.js';
 
 type Stage =
   | 'registered'  // Nothing was sent on the connection.
-  | 'working'  // PREPARE was not sent: the work may be given up at will.
-  | 'prepared'  // As far as the connection can tell.
-  | 'unclear'  // PREPARE was sent and failed: it may have had its effect.
-  | 'over';  // The connection is free of it, as far as we could see to it.
+  | 'working'  // PREPARE was not sent: the work can be rolled back at any time.
+  | 'prepared'  // PREPARE succeeded on the connection.
+  | 'unclear'  // PREPARE was sent and failed: it may have taken effect.
+  | 'over';  // The branch has ended on the connection, as far as this client could end it.
 
 // A connection that has passed checkPrimary begins branches without it for this long.
 const CHECK_INTERVAL_MS = 1000;
@@ -80,7 +79,7 @@ export class OwnBranch implements Branch {
 
   get postgres(): boolean { return this.#sql.postgres; }
 
-  /** No coordinator knows it. */
+  /** The transaction is not registered with a coordinator. */
   get local(): boolean { return this.#register !== undefined && this.branch.gid === ''; }
 
   get staysReadOnly(): boolean { return this.local && this.modes.readOnly === true; }
@@ -90,7 +89,7 @@ export class OwnBranch implements Branch {
 
   get begun(): boolean { return this.stage !== 'registered'; }
 
-  /** The database may hold work of it. */
+  /** The database may hold work of this branch. */
   get live(): boolean { return this.begun && this.stage !== 'over'; }
 
   /** A closed connection does not count: it may have refused a statement without the guard's knowledge. */
@@ -146,7 +145,7 @@ export class OwnBranch implements Branch {
       throw driverFailure(`the promotion${remedy}`, error, {gtrid: this.state.gtrid, resource: this.resource});
     };
     return this.guard.interpose(async () => {
-      await this.#lastStep;  // Its BEGIN may still be on the way.
+      await this.#lastStep;  // Its BEGIN may still be in flight.
       const failure = this.failure?.error ?? this.guard.failure;
       if (failure) throw failure;
       await this.held.identify(this.state.deadline.left, this.state.signal).catch(failed);
@@ -383,8 +382,8 @@ export class OwnBranch implements Branch {
     let sent = false;
     try {
       for (const [index, sql] of texts.entries()) {
-        // The last statement is the one that prepares. Once it was sent, the agent may see the branch
-        // prepared and vote yes: then only the outcome may end it.
+        // The last statement prepares the branch. Once it is sent, the agent may find the branch prepared and vote yes,
+        // so only the outcome may end it.
         sent = index === texts.length - 1;
         await (sent && vote ? this.#prepareAndVote(sql, vote, check) : this.run(sql, this.state.signal));
       }
@@ -417,7 +416,7 @@ export class OwnBranch implements Branch {
     if (vote.ticket) session.noteOwnVote();
   }
 
-  /** A reset between two transactions removes the mark, and must not cost the second one. The agent votes for it. */
+  /** A reset between two transactions removes the mark, and must not abort the second one. The agent votes for it. */
   async #prepareUnmarked(mismatch: unknown): Promise<void> {
     const {driver, session} = this.held;
     session.loseMark();
@@ -434,7 +433,7 @@ export class OwnBranch implements Branch {
     if (sent) this.commitError = error;
     this.#noteEscape(error);
     this.stage = sent ? 'unclear' : 'over';
-    // PostgreSQL's ROLLBACK leaves alone what is prepared, and frees the connection from what is not.
+    // PostgreSQL's ROLLBACK ends an unprepared transaction, and does not affect a prepared one.
     if (!sent || !this.#sql.steps.tiedToSession) await this.#giveUp();
     // A postponed RELEASE fails before the check that would name a local COMMIT.
     if (!sent || isSessionBusy(error) || this.postponed) await this.#check(this.#sql.steps.traceCheck);
@@ -486,7 +485,7 @@ export class OwnBranch implements Branch {
     }
   }
 
-  /** Ends it as the outcome says. True: it was committed here. */
+  /** Commits or rolls back the branch according to the outcome. True: this client committed it. */
   async finish(outcome: OutcomeWord): Promise<boolean> {
     if (this.local && this.stage === 'working') {  // It is read-only, and has kept its locks until now.
       await (outcome === 'COMMITTED' ? this.commitLocally() : this.abandon());
@@ -496,7 +495,7 @@ export class OwnBranch implements Branch {
     if (stage !== 'prepared' && stage !== 'unclear') return false;
     this.stage = 'over';
     if (this.finisher !== 'APP' && stage === 'prepared') {
-      this.#spoiled = true;  // Where the branch is tied to its connection, the agent ends that.
+      this.#spoiled = true;  // If the branch is tied to its session, the connection is closed for the agent.
       return false;
     }
     // The compound statement may have failed before its XA END.
@@ -519,7 +518,7 @@ export class OwnBranch implements Branch {
     }
   }
 
-  /** Gives the connection back; or closes it, where the branch may still live on it. */
+  /** Releases the connection, or closes it if it may still hold the branch. */
   leave(): void {
     clearTimeout(this.#deadlineTimer);
     const tied = this.#sql.steps.tiedToSession && (this.#spoiled || this.live || this.postponed?.waiting === true);
@@ -530,7 +529,7 @@ export class OwnBranch implements Branch {
     this.held.release();
   }
 
-  // Its work could not be given up.
+  // The branch could not be rolled back.
   #stuck = false;
 
   async #giveUp(): Promise<void> {
@@ -539,7 +538,7 @@ export class OwnBranch implements Branch {
     this.#stuck = !await this.#runRegardless(abandon.slice(-1));
   }
 
-  /** Whether the last of them succeeded. The agent ends what we could not. */
+  /** Runs all statements, and returns whether the last one succeeded. After a failure, the agent ends the branch. */
   async #runRegardless(statements: readonly string[]): Promise<boolean> {
     let done = true;
     for (const sql of statements) done = await this.run(sql).then(() => true, () => false);

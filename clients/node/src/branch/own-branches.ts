@@ -24,7 +24,7 @@ export class OwnBranches {
     return used.length === 1 ? used[0] : undefined;
   }
 
-  /** The open transactions that no coordinator knows. */
+  /** The open transactions that are not registered with a coordinator. */
   get local(): OwnBranch[] { return this.#all.filter(({local, live}) => local && live); }
 
   get needPreparing(): boolean { return !this.firstFailure && this.#all.some(({local, live}) => live && !local); }

@@ -1,4 +1,4 @@
-// What a transaction needs from a connection pool or a framework. The integrations implement it.
+// The interface through which a transaction uses a connection pool or a framework. The integrations implement it.
 import type {Isolation} from '../values/options.js';
 
 export interface EnlistOptions {

@@ -1,4 +1,4 @@
-// Statements of this client that travel with its next ones on the same connection, to save round trips.
+// Statements of this client that are sent with its next ones on the same connection, to save round trips.
 import {ignore} from '../values/patch.js';
 
 type OnRows = (rows: unknown) => void;

@@ -8,7 +8,7 @@ import type {Deadline} from '../values/time.js';
 import {Rollbacks} from './rollbacks.js';
 import {ServiceCalls} from './service-calls.js';
 
-/** How this process came to the transaction. */
+/** How this process obtained the transaction. */
 export type Origin =
   | 'begun'
   | 'committed-before'  // Begin found its client key committed.
@@ -16,18 +16,18 @@ export type Origin =
 
 /** A failure after which the transaction can only roll back. */
 export interface Doom {
-  readonly as: AbortCause;  // What a commit will name.
+  readonly as: AbortCause;  // The abort cause that a commit will report.
   readonly error: unknown;
 }
 
-// Where the coordinators have no words of their own for it.
+// Explanations for aborts that the coordinator reports without a message.
 const EXPLAINED: Partial<Record<AbortCause, string>> = {
   PRESUMED: 'the coordinator that began it restarted or lost leadership before the decision',
   DEADLINE_PASSED: 'the work took longer than timeoutMs',
   CLIENT_ROLLBACK: 'rollback was called',
 };
 
-/** The error for an abort, in the coordinator's words. */
+/** The error for an abort, with the coordinator's cause and message. */
 export function toldAbort(gtrid: string, told: Abort, cause?: unknown): AbortedError {
   const where = told.resource && ` by ${told.resource}`;
   const reason = told.branchCause === 'UNSPECIFIED' ? told.reason : `${told.reason} ${told.branchCause}`;
@@ -50,7 +50,7 @@ export class SharedState {
   });
   /** The resource whose branch was ended by a local COMMIT or ROLLBACK. */
   escapedIn: string | undefined;
-  /** The prepared branches that were gone when this client came to commit them. */
+  /** The prepared branches that no longer existed when this client tried to commit them. */
   readonly vanished: {readonly gid: string; readonly resource: string}[] = [];
   readonly tickets = new Map<string, Ticket>();
   #doom: Doom | undefined;
@@ -65,7 +65,7 @@ export class SharedState {
     this.#token = token;
     this.#signal = signal;
     if (!signal) return;
-    // Many transactions may share it, as one that is given when the process ends.
+    // Many transactions may share one signal, such as a shutdown signal.
     setMaxListeners(0, signal);
     if (signal.aborted) this.#forward();
     else signal.addEventListener('abort', this.#forward, {once: true});
@@ -79,12 +79,12 @@ export class SharedState {
     this.#token = token;
   }
 
-  /** Ends what is under way: given by the caller's signal, or when the transaction is given up. */
+  /** Cancels running calls. It is aborted by the caller's signal, or when the transaction is abandoned. */
   get signal(): Signal { return this.#stop; }
   stop(reason: unknown): void { this.#stop.abort(reason); }
   forgetSignal(): void { this.#signal?.removeEventListener('abort', this.#forward); }
 
-  /** The first failure that dooms it is kept. */
+  /** Marks the transaction as rollback-only. Only the first failure is recorded. */
   doom(as: AbortCause, error: unknown): void { this.#doom ??= {as, error}; }
   expire(hint = ''): void {
     this.doom('DEADLINE_PASSED', new AssentError('NOT_ACTIVE', `the work took longer than timeoutMs${hint}`,
@@ -100,7 +100,7 @@ export class SharedState {
   }
   get doomed(): Doom | undefined { return this.#doom; }
 
-  /** Throws, unless the transaction takes work. */
+  /** Throws unless the transaction accepts work. */
   checkTakesWork(): void {
     const {gtrid} = this;
     if (this.origin === 'committed-before') {
@@ -117,9 +117,10 @@ export class SharedState {
     }
   }
 
-  /** The error for ABORTED. `told`: by a coordinator; without, none has heard of it yet, but Commit was not sent and
-   * will not be. The coordinator knows at most that Rollback was called; what made this
-   * package call it is known here. A refused statement explains more than what came of it there. */
+  /** The error for ABORTED. `told` is the abort that a coordinator reported. If it is unset, no coordinator has
+   * confirmed the abort, but Commit was not sent and never will be. The local cause takes precedence if it is more
+   * specific: the coordinator does not know why Rollback was called, and sees only the consequence of a failed
+   * statement. */
   abortedError(told: Abort | undefined): AbortedError {
     const doom = this.#doom;
     const ours = !told || doom && (told.reason === 'CLIENT_ROLLBACK' || told.reason === 'UNSPECIFIED' ||

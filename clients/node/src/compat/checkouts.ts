@@ -26,7 +26,7 @@ interface Setting {
   readonly shared: boolean;
 }
 
-/** Puts in the parameters of pg, so that two settings can be compared. */
+/** Substitutes the parameters of pg, so that two settings can be compared. */
 const withValues = ({sql, values}: Operation): string => sql.replace(/\$(\d+)/g, (placeholder, number: string) => {
   const value: unknown = Array.isArray(values) ? values[Number(number) - 1] : undefined;
   if (typeof value === 'boolean') return String(value);
@@ -39,10 +39,10 @@ const REMEDY = 'the checkouts of a transaction share one session; run these task
 class Checkouts implements CheckoutRules {
   readonly #prisma = new PrismaCheckouts();
   readonly #current = new Map<string, Setting>();
-  /** What each unfinished borrower has set. */
+  /** The settings that each unfinished borrower has made. */
   readonly #expected = new Map<Borrower, Map<string, Setting>>();
-  /** Who has last replaced each result that the session keeps: of any 'write', of an 'insert', or of an insert into one
-   * table. The last kind has the table's name after a space. */
+  /** The borrower that last replaced each result that the session keeps: of any 'write', of an 'insert', or of an
+   * insert into one table. The last kind has the table's name after a space. */
   readonly #lastWriters = new Map<string, Borrower>();
   readonly #written = new WeakMap<Borrower, Set<string>>();
 

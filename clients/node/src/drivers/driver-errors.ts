@@ -4,7 +4,8 @@ import type {BranchCause} from '../generated/messages.js';
 import type {Place} from '../transport/work-failure.js';
 import {AssentError, isError, messageOf} from '../values/errors.js';
 
-/** The database's code, as the protocol has it: SQLSTATE, or errno/SQLSTATE. Empty: no database has said it. */
+/** The database's error code in the protocol's format: SQLSTATE, or errno/SQLSTATE. Empty if the error does not come
+ * from a database. */
 export function codeOf(error: unknown): string {
   const {code, errno, sqlState} = (error ?? {}) as {code?: unknown; errno?: unknown; sqlState?: unknown};
   if (error instanceof AssentError) return '';
@@ -14,7 +15,7 @@ export function codeOf(error: unknown): string {
 
 const LOST = new Set(['ECONNRESET', 'ECONNREFUSED', 'EPIPE', 'ETIMEDOUT', 'PROTOCOL_CONNECTION_LOST', 'EHOSTUNREACH',
   'ENETUNREACH', 'ENOTFOUND', 'EAI_AGAIN']);
-// Of connections that a driver has found broken, it has no code.
+// A driver's errors for a broken connection have no code, so they are recognized by their message.
 const BROKEN = /^Connection terminated|is not queryable$|connection is in closed state$/;
 
 /** The error and those that it wraps: Drizzle uses `cause`, TypeORM `driverError`, and Sequelize `original`. */

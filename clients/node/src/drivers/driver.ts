@@ -1,4 +1,4 @@
-// What the guard needs from a database driver.
+// The driver interface of the guard.
 
 /** Holds back the statements that bypass the guard, which would be auto-committed before BEGIN. */
 export interface Gate {

@@ -1,4 +1,4 @@
-// What a pool lends inside a transaction: a proxy of the enlisted connection that belongs to one borrower.
+// The connection that a pool returns inside a transaction: a proxy of the enlisted connection for one borrower.
 import {KNEX_DISPOSED, makesPromiseWrapper, SEQUELIZE_CHECKOUT, statementOn} from '../values/library-internals.js';
 import {can, type Callback, type Method} from '../values/patch.js';
 import {callAs, CLOSED, KNEX_TIMEOUT, type Borrower} from './borrower.js';
@@ -37,7 +37,7 @@ export function makeHandle(connection: object, borrower: Borrower): object {
   const own = new Map<string | symbol, unknown>([[SEQUELIZE_CHECKOUT, undefined]]);
   const handle: object = new Proxy(connection, {
     set(target, name, value): boolean {
-      // Knex gives up on a statement without telling the driver.
+      // Knex abandons a statement without notifying the driver.
       if (name === KNEX_DISPOSED && (value as Error | undefined)?.name === 'KnexTimeoutError') {
         borrower.abort(KNEX_TIMEOUT);
       }

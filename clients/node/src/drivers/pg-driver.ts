@@ -61,7 +61,7 @@ function snapshot(config: unknown): unknown {
   if (typeof config !== 'object' || config === null) return config;
   const {text, name, values} = config as Query;  // Template libraries define these as getters.
   const copy = {text, name, ...config, values: copyValues(values), callback: undefined};
-  // Making an object a prototype is slow, and a plain one has nothing more to offer.
+  // Making an object a prototype is slow, and a plain object has no other members to inherit.
   return isPlain(config) ? copy : Object.setPrototypeOf(copy, config);
 }
 
@@ -150,7 +150,7 @@ export function pgDriver(client: PgClient): Driver {
     if (gate.closed) return read(await gate.pass(sql) as PgResult | PgResult[]);
     const before = intercepted;
     const result = await callAs('unguarded', () => client.query(sql));
-    // The application has put back a method that it had saved before the connection was first enlisted.
+    // The application has restored a method that it had saved before the connection was first enlisted.
     if (intercepted === before) intercept();
     guardedQuery = client.query;
     return read(result);

@@ -1,4 +1,4 @@
-// What is known about a connection's database session, so that nothing is asked twice.
+// Cached information about a connection's database session, so that no query is repeated.
 import {randomUUID} from 'node:crypto';
 import {inspect} from 'node:util';
 import type {AppHeld, Finisher} from '../generated/messages.js';
@@ -100,6 +100,6 @@ export async function isInTransaction(run: (sql: string) => Promise<unknown>): P
   const rows = inspect(await run("SELECT 'assent:' || coalesce(nullif(current_setting('assent.probe', true), ''), " +
     "'idle')"));
   const [, state] = /assent:(busy|idle)/.exec(rows) ?? [];
-  // Without rows only a failure can tell, at the cost of a line in the server's log.
+  // Without rows, only a failing statement reveals the state, at the cost of a line in the server's log.
   return state ? state === 'busy' : run('SAVEPOINT assent_probe').then(() => true, () => false);
 }

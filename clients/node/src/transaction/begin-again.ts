@@ -1,6 +1,6 @@
 // Only a transaction whose Begin names a connection can commit in one phase, but a pool's connection is not known
-// before its first use. Begin cannot wait for that, because `tx.gtrid` is synchronous. So a transaction that nobody has
-// seen yet is exchanged for one that names the connection. Under load both are begun ahead, and this costs no call.
+// before its first use. Begin cannot wait for that, because `tx.gtrid` is synchronous. So a transaction whose gtrid is
+// still unused is exchanged for one that names the connection. Under load both are begun ahead, and this costs no call.
 import type {Registered} from '../branch/branch-sql.js';
 import type {Held} from '../branch/connections.js';
 import {ignore} from '../values/patch.js';

@@ -25,7 +25,7 @@ export interface Obtained {
   readonly kind: string | undefined;
   readonly begun: Begun;
   readonly remainingMs: number;
-  /** The coordinator's answer to that header. */
+  /** The coordinator's reply to that header. */
   readonly traceparent: string;
   /** Its Commit should begin the next transaction of the same plan. */
   readonly again: boolean;
@@ -47,7 +47,7 @@ export async function obtain(plan: BeginPlan, forMs: number, signal: Signal | un
   return {plan, kind, begun: fresh, remainingMs, traceparent: headers?.get(TRACEPARENT) ?? '', again};
 }
 
-/** A key whose transaction is alive is waited for. */
+/** If an active transaction has the same key, this waits for its outcome. */
 async function callBegin(plan: BeginPlan, giveUp: Deadline, signal: Signal | undefined,
   headers: Map<string, string> | undefined): Promise<Begun> {
   const {links: {coordinators, reports, attendance, templates}, options: {clientKey}} = plan;
@@ -104,7 +104,7 @@ export async function discard(coordinators: Coordinators, unused: readonly Begun
   const report = new Reports(coordinators, 'unused');
   report.add(unused.map(({reply}) => reply.gtrid));
   await report.close();
-  // What Begin has begun is not taken back by an older coordinator, or if it has a branch. Unlike Rollback, an empty
+  // A transaction from Begin is not discarded by an older coordinator, or if it has a branch. Unlike Rollback, an empty
   // Commit is not listed as an abort.
   await Promise.all(unused.filter(({chain}) => chain === 0).map(({reply: {gtrid, token, branches, onePhase}}) =>
     coordinators.call(Commit, {

@@ -1,4 +1,4 @@
-// What a transaction asks of Begin.
+// The parameters of a transaction's Begin call.
 import {isFramework, type Held} from '../branch/connections.js';
 import type {Links} from '../branch/links.js';
 import type {TemplateOffer} from '../branch/templates.js';

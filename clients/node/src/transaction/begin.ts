@@ -1,4 +1,4 @@
-// How a transaction begins, and the connections of one's own with it.
+// Begins a transaction, and its branches on the application's connections.
 import {Held, type Connections} from '../branch/connections.js';
 import type {Links} from '../branch/links.js';
 import {OwnBranch} from '../branch/own-branch.js';
@@ -27,8 +27,7 @@ async function takeAll(links: Links, connections: Connections, signal: AbortSign
   Promise<Map<string, Held>> {
   const taken = new Map<string, Held>();
   try {
-    // One after the other and in a fixed order: transactions that hold one connection and wait for the other
-    // would otherwise wait for each other.
+    // Connections are checked out one at a time in a fixed order, so that transactions cannot deadlock on the pools.
     for (const resource of Object.keys(connections).sort()) {
       const source = connections[resource] as object;
       taken.set(resource, await Held.take(resource, source, links.poolOf(source), Infinity, signal));

@@ -72,7 +72,7 @@ export class CommitHooks {
     await settle(false);
   }
 
-  /** Keeps the hooks after `close`. Returns the function that runs them, or gives up those that have not run. */
+  /** Keeps the hooks after `close`. Returns the function that runs them, or discards those that have not run. */
   defer(): (committed: boolean) => Promise<void> {
     this.#polling = true;
     return async (committed) => {
@@ -97,7 +97,7 @@ export class CommitHooks {
     }
   }
 
-  /** Hooks may read what any service has written, so they wait until all databases have applied the commit. */
+  /** Hooks may read the writes of any service, so they wait until all databases have applied the commit. */
   async #awaitApplied(giveUp: Deadline): Promise<Outcome | undefined> {
     const {state, links: {activity: {closed: signal}, coordinators}} = this;
     const settled = (reply: GetReply): boolean => {

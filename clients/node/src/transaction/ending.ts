@@ -1,4 +1,4 @@
-// How a transaction ends: the rules by which Commit or Rollback is sent, and what the caller is told.
+// Ends a transaction: decides whether to send Commit or Rollback, and which result or error the caller receives.
 import type {Guard} from '../branch/guards/guard.js';
 import type {Links} from '../branch/links.js';
 import type {OwnBranches} from '../branch/own-branches.js';
@@ -49,7 +49,7 @@ export class Ending {
     this.#local = new LocalEnding(state, own);
   }
 
-  /** Calls that come while one is under way share its answer. */
+  /** Concurrent calls share the result of the commit in progress. */
   async commit(options: CommitOptions): Promise<Outcome> {
     const {state, links} = this;
     const committing = this.#committing ??=
@@ -61,7 +61,7 @@ export class Ending {
     return this.#tell(await committing);
   }
 
-  /** Rolls back, whoever calls. */
+  /** Rolls back without checking that this process owns the transaction. */
   async rollback(): Promise<Outcome> {
     this.state.ended = true;
     this.state.rollsBack = true;
@@ -87,7 +87,7 @@ export class Ending {
     const {state} = this;
     const first = state.doomed?.error;
     const error = isSameError(thrown, first) ? first : thrown;
-    // By hand, in the function: what that told stands.
+    // The function has already called commit or rollback, and that result is final.
     if (state.ended) return this.violation ?? error;
     const failure = this.#failureBehind(error);
     if (failure) state.doom('BRANCH_VOTED_NO', failure);
@@ -129,7 +129,7 @@ export class Ending {
       isSameError(cause, first) || isSameError(cause, first.cause) || isCopiedRefusal(cause));
   }
 
-  /** The last step of a joined transaction: what it did may be committed by who began it. */
+  /** The last step of a join. Afterwards the transaction's owner may commit the join's work. */
   async leave(result: JoinResult): Promise<void> {
     const {state, own, join} = this;
     await this.#prepare();
@@ -210,7 +210,7 @@ export class Ending {
     return escapedIn === undefined ? undefined : new AtomicityViolatedError(gtrid, escapedIn, doomed?.error);
   }
 
-  /** Once it is known, the connections are free. */
+  /** Records a known outcome, and releases the connections. */
   #keep(outcome: Outcome): void {
     if (outcome.outcome === 'UNKNOWN') return;
     this.state.final = outcome;
@@ -236,7 +236,7 @@ export class Ending {
     return awaitVerdict(this.state, this.links);
   }
 
-  /** Commits, and ends the branches on our own connections. */
+  /** Commits, and finishes the branches on the application's connections. */
   async #endOwn(acknowledge: CommitOptions['acknowledge'], giveUp: Deadline): Promise<Outcome> {
     const first = await this.#send(acknowledge, giveUp);
     const {committed, failed} = await this.own.finish(first.outcome);
@@ -248,8 +248,8 @@ export class Ending {
       return {...outcome, pending, applied: outcome.applied || (pending.length === 0 && !outcome.heuristic)};
     };
     const told = withoutOurs(first);
-    // The coordinator did not wait for the others while it waited for us. Where one of ours failed it
-    // would not wait either.
+    // The coordinator did not wait for the other branches while ours were pending. If one of ours failed, it would not
+    // wait in a second call either.
     if (told.applied || told.pending.length === 0 || failed || acknowledge === 'decided') return told;
     const again = await this.#send(acknowledge, giveUp, committed);
     return again.outcome === 'COMMITTED' ? withoutOurs(again) : told;
@@ -270,7 +270,7 @@ export class Ending {
     if (this.violation) throw this.violation;
     if (outcome.outcome === 'COMMITTED') return outcome;
     if (outcome.outcome === 'ABORTED' || !state.commitSent) {
-      // The caller's own signal, given before Commit was sent: as fetch and others tell it.
+      // If the caller's signal aborted before Commit was sent, throw its reason, as fetch does.
       if (state.signal.aborted && state.doomed?.error === state.signal.reason) throw state.signal.reason;
       throw state.abortedError(outcome.abort);
     }

@@ -69,7 +69,7 @@ export class Enlistments {
 
   has(resource: string): boolean { return this.#resources.has(resource); }
 
-  /** What `tx.connections` returns. */
+  /** The value of `tx.connections`. */
   get connections(): Record<string, object> {
     this.reached = true;
     const connections = Object.fromEntries(this.#lent);

@@ -18,7 +18,7 @@ import type {Enlistments} from './enlistments.js';
  * connection, and the scope runs without it. */
 export type Stage = 'opening' | 'running' | 'returned' | 'threw' | 'dropped';
 
-/** What the asynchronous context knows of a member. In the test mode, the pool lends as usual. */
+/** A member's state in the asynchronous context. In the test mode, the pool lends as usual. */
 export interface Opening {
   readonly resource: string;
   readonly stage: Stage;
@@ -203,8 +203,8 @@ export class Member implements Opening {
       fail(operation, branch.guard.refusal());
       return;
     }
-    // An error of the callback will be the cause. Otherwise a flush has failed, or the framework has given up.
-    // A call to a parking fails with the error of its flush, so that it can be undone alone.
+    // An error of the callback will be the cause. Otherwise a flush has failed, or the framework has aborted. A call to
+    // a parking fails with the error of its flush, so that it can be undone alone.
     if (this.stage !== 'threw' && !state.ended && !(this.#resumed && this.stage === 'returned')) {
       const {failure, lastFailure} = branch.guard;
       const cause = failure ?? (this.stage === 'returned' && lastFailure?.retryable ? lastFailure : undefined);

@@ -12,7 +12,7 @@ import type {EndingCalls} from './ending-calls.js';
 import type {State} from './state.js';
 
 export class OnePhaseCommit {
-  /** The database can no longer tell whether the local COMMIT took effect. */
+  /** The database can no longer determine whether the local COMMIT took effect. */
   unprovable = false;
   #tickets: readonly Ticket[] = [];
 

@@ -78,7 +78,7 @@ export class Operations {
   }
 
   #failed(error: unknown): unknown {
-    // For a StatementError the agent has said whether the branch can continue (keepOnError).
+    // For a StatementError the agent has reported whether the branch can continue (keepOnError).
     if (!this.state.ended && !(error instanceof StatementError)) {
       this.state.doom(isAccessDenied(error) ? 'BRANCH_VOTED_NO' : 'CLIENT_ROLLBACK', error);
     }

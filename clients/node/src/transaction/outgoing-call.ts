@@ -6,7 +6,7 @@ import {AssentError, invalid} from '../values/errors.js';
 import {CALL_HEADER, readReceipt, RECEIPT_HEADER} from '../values/receipts.js';
 import type {Enlistments} from './enlistments.js';
 
-/** What a call needs from its transaction. */
+/** The transaction interface that a call uses. */
 interface Caller {
   readonly enlistments: Enlistments;
   readonly gtrid: string;
@@ -70,9 +70,9 @@ export class OutgoingCall {
     }
     collected.status = status;
     collected.receipt = readReceipt(collected.id, header);
-    // A layer around the service's middleware has failed, and the application takes the call for a failure.
+    // A layer around the service's middleware has failed, and the application treats the call as failed.
     if (collected.succeeded && status >= 500) collected.receipt = undefined;
-    // A test's imitation of a service sends no receipt, and one in the test mode does not know its effects.
+    // A mock service sends no receipt, and a service in the test mode does not know its effects.
     if (this.tx.enlistments.links.testMode && (collected.receipt ? collected.succeeded : status < 400)) {
       collected.receipt = {join: collected.id, undone: false, effects: !this.#reads};
     }

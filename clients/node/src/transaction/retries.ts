@@ -1,4 +1,4 @@
-// Repeats a transaction after transient errors.
+// Retries a transaction after transient errors.
 import {AbortedError, invalid} from '../values/errors.js';
 import {Backoff, Deadline, sleep} from '../values/time.js';
 
@@ -22,7 +22,7 @@ export async function repeat<T>(attempt: () => Promise<Run<T>>, signal: AbortSig
     const run = await attempt();
     if ('result' in run) return run.result;
     const {error} = run;
-    // Another transaction with the key was quicker: then the next Begin finds it committed.
+    // Another transaction with the key committed first, so the next Begin reports the key as committed.
     const again = mayRetry(run) || (error instanceof AbortedError && error.reason === 'KEY_CONFLICT');
     if (!again) throw error;
     await sleep(backoff.next(), signal).catch(() => { throw error; });

@@ -1,4 +1,4 @@
-// The state of a transaction in this process: how it was begun, and how far its commit has come.
+// The state of a transaction in this process: its origin, and the progress of its commit.
 import {SharedState} from '../branch/shared-state.js';
 import type {Outcome} from '../values/outcome.js';
 import type {Obtained} from './begin-calls.js';
@@ -6,7 +6,7 @@ import type {Obtained} from './begin-calls.js';
 export class State extends SharedState {
   /** Once a Rollback was sent, a later Commit must not be: work may be missing. */
   rollsBack = false;
-  /** Commit was sent: from then on the outcome is the coordinators' to tell. */
+  /** Commit was sent: from then on, only the coordinators can determine the outcome. */
   commitSent = false;
   /** The COMMIT of a one-phase commit may have reached the database. Only evidence can then show an abort. */
   localCommitSent = false;
@@ -16,16 +16,16 @@ export class State extends SharedState {
   hasOtherWork = false;
   /** The coordinator's deadline is later than `deadline`, so this client enforces that one. */
   enforcesDeadline = false;
-  /** No coordinator knows it, and `gtrid` is only a label for messages. */
+  /** It is not registered with a coordinator, and `gtrid` is only a label for messages. */
   local = false;
   /** The coordinator supports receipts. */
   checksAccounts = false;
-  /** Once it is known. */
+  /** The outcome, once it is known. */
   final: Outcome | undefined;
   // Private, so that console.log does not show its token.
   #obtained: Obtained | undefined;
 
-  /** Makes it stand for a transaction that this client has begun. */
+  /** Binds this state to a transaction that this client has begun. */
   adopt(obtained: Obtained): void {
     const {reply: {gtrid, token, branches}, chain} = obtained.begun;
     this.enforcesDeadline = chain > 0 || this.#obtained !== undefined;

@@ -273,7 +273,7 @@ export class Transaction<Own extends Connections = Connections> {
   /** Prevents the commit, regardless of later calls. */
   async rollbackOnly(why: string): Promise<void> {
     this.#state.doom('CLIENT_ROLLBACK', new AssentError('ABORTED', why, {gtrid: this.#state.gtrid}));
-    // Who began it may not hear of it otherwise.
+    // The transaction's owner might not otherwise learn of the failure.
     if (this.#state.origin === 'joined') await this.#ending.rollback();
   }
 
@@ -319,10 +319,10 @@ export class Transaction<Own extends Connections = Connections> {
     this.hooks.close();
   }
 
-  /** @internal Commit was sent, whatever came of it. */
+  /** @internal Commit was sent, regardless of its result. */
   get commitSent(): boolean { return this.#state.commitSent; }
 
-  /** @internal The function of the transaction threw: rolls back, and answers what to throw. */
+  /** @internal Rolls back after the transaction's function has thrown, and returns the error to throw. */
   giveUp(error: unknown): Promise<unknown> { return this.#ending.giveUp(error); }
 
   /** @internal */
@@ -354,7 +354,7 @@ export class Transaction<Own extends Connections = Connections> {
   }
 
   #followJoin(mayCommit: boolean): void {
-    if (this.#call) return;  // Its parking does.
+    if (this.#call) return;  // The parking waits for the decision instead.
     const decision = unscoped(() => this.#ending.held?.follow(mayCommit && this.hooks.waiting));
     if (mayCommit) void this.hooks.runWhenCommitted(decision);
   }

@@ -1,4 +1,5 @@
-// A prepared branch that is gone may have been committed by its agent, or rolled back by anyone. The agent finds out.
+// A prepared branch that no longer exists may have been committed by its agent, or rolled back by another session. The
+// agent determines which.
 import type {SharedState} from '../branch/shared-state.js';
 import type {Links} from '../branch/links.js';
 import {Get, type BranchState, type GetReply, type GetRequest} from '../generated/messages.js';
@@ -19,7 +20,7 @@ export function verdictIn({transaction}: GetReply, {vanished}: SharedState): Out
   return known.applied || vanished.every(({gid}) => confirmed.includes(gid)) ? known : undefined;
 }
 
-/** The agent must not take the absence of a vanished branch for this client's commit. */
+/** The agent must not interpret the absence of a vanished branch as this client's commit. */
 export const verdictRequest = ({gtrid, vanished}: SharedState): GetRequest =>
   ({gtrid, missing: vanished.map(({gid}) => gid)});
 

@@ -35,7 +35,7 @@ export class AgentDirectory {
 
   close(): void { this.#closed.abort(); }
 
-  /** Asks the transaction's leader, unless a lookup has ended after `since`. Rejects with Interrupted alone. */
+  /** Asks the transaction's leader, unless a lookup has ended after `since`. Rejects only with Interrupted. */
   async update(since: number, {gtrid, deadline, signal}: Caller): Promise<void> {
     if (this.#updatedAt > since) return;
     this.#lookup ??= this.#lookUp(groupOf(gtrid)).finally(() => { this.#lookup = undefined; });

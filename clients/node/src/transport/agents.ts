@@ -1,4 +1,4 @@
-// The agents beside the databases, and calls to them that are repeated under the same id or number.
+// Connections to agents, and calls to them that are retried with the same id or sequence number.
 import {status} from '@grpc/grpc-js';
 import {AssentError} from '../values/errors.js';
 import {Backoff, Deadline, finishesWithin, sleep} from '../values/time.js';
@@ -13,9 +13,9 @@ import {isPassing, serviceError, toFailure, type Failure} from './failure.js';
 import type {Tls} from './tls.js';
 import {readFailure, type Caller, type WorkFailure} from './work-failure.js';
 
-// The agent ends a branch at the deadline and says so: calls give it time to.
+// The agent aborts a branch at the deadline. Calls wait this much longer, so that they receive its error.
 export const DEADLINE_SLACK_MS = 2000;
-// An agent takes 16 MiB in one message, wrapping included.
+// An agent accepts 16 MiB in one message, including the framing.
 const REQUEST_BYTES_MAX = (16 << 20) - (64 << 10);
 const CONNECT_TIMEOUT_MS = 5000;
 const NOT_CONNECTED = serviceError(status.UNAVAILABLE, 'no connection within the timeout');
@@ -35,8 +35,8 @@ export class Agent {
 
   constructor(readonly channel: Channel, readonly retryForMs: number, readonly avoid: () => void) {}
 
-  /** Calls, and repeats the very same request while the answer is unclear or says to wait. Rejects with
-   * Interrupted alone. With `hasOthers`, a refusal is returned at once, unless an earlier attempt was unclear. */
+  /** Calls the agent, and retries the identical request after an ambiguous or transient failure. Rejects only with
+   * Interrupted. With `hasOthers`, a refusal is returned at once, unless an earlier attempt was ambiguous. */
   async work<Request, Reply>(method: Method<Request, Reply>, request: Draft<Request>, resource: string,
     caller: Caller, hasOthers = false): Promise<Worked<Reply>> {
     const bytes = encode(method, request);
@@ -71,7 +71,7 @@ export class Agent {
     }
   }
 
-  /** grpc-js has no connect timeout: a call to a silent host would wait until its deadline. */
+  /** grpc-js has no connect timeout: a call to an unresponsive host would wait until its deadline. */
   async #connect({deadline, signal}: Caller): Promise<void> {
     if (this.channel.isConnecting) {
       this.#connectBy ??= new Deadline(CONNECT_TIMEOUT_MS);
@@ -82,7 +82,7 @@ export class Agent {
   }
 }
 
-/** gRPC would only say so after the sending, and then nobody could tell what was done. */
+/** gRPC would report an oversized request only after sending it, when its effect would be unknown. */
 export const sizeProblem = (bytes: Uint8Array): string | undefined =>
   bytes.length <= REQUEST_BYTES_MAX ? undefined :
     `a request of ${bytes.length} bytes exceeds the limit of ${REQUEST_BYTES_MAX}; send it in parts`;

@@ -1,5 +1,5 @@
-// Lets the coordinator notice when this process dies, so that what it has not committed is rolled back after seconds:
-// a call that stays open there. It has a connection of its own, since one of gRPC's would keep the process alive.
+// Keeps an Attend call open, so that the coordinator detects the death of this process and rolls back its uncommitted
+// transactions within seconds. The call has its own connection, because a gRPC channel would keep the process alive.
 import {randomInt} from 'node:crypto';
 import {connect, type ClientHttp2Session, type IncomingHttpHeaders} from 'node:http2';
 import {connect as connectTo} from 'node:net';
@@ -11,9 +11,9 @@ import {warn} from '../values/warnings.js';
 import {socketOptions, type Tls} from './tls.js';
 
 const AGAIN_AFTER_MS = 1000;
-// A host that froze says nothing, not even that the connection broke.
+// The ping interval. A frozen host does not close its connections.
 const ASKED_EVERY_MS = 1500;
-// Nodes that may lead; a dead one is asked until others have taken its place here.
+// The limit on possible leaders. A dead node is retried until newer ones evict it.
 const PLACES_MAX = 8;
 
 const UNIX = 'unix:';
@@ -25,20 +25,20 @@ function dial(endpoint: string, tls: Tls | undefined): ClientHttp2Session {
   return tls ? connect(`https://${endpoint}`, socketOptions(endpoint, tls)) : connect(`http://${endpoint}`);
 }
 
-// gRPC puts five bytes before a message: not compressed, and its length.
+// gRPC prefixes a message with five bytes: the compression flag (0) and the length.
 function framed(message: Buffer): Buffer {
   const head = Buffer.alloc(5);
   head.writeUInt32BE(message.length, 1);
   return Buffer.concat([head, message]);
 }
 
-// At one coordinator.
+// The Attend call to one coordinator.
 class Place {
   #session: ClientHttp2Session | undefined;
   #again: NodeJS.Timeout | undefined;
   #attends = false;
   #warned = false;
-  /** The coordinator is older than this call. */
+  /** The coordinator is too old to implement Attend. */
   useless = false;
 
   constructor(readonly endpoint: string, readonly client: number, readonly tls: Tls | undefined) {}
@@ -70,7 +70,7 @@ class Place {
     let silent = false;
     const giveUp = (): void => { if (silent || session.connecting) session.destroy(); };
     const asking = setInterval(() => {
-      // If this process was busy, the answer has come meanwhile and is read first.
+      // If the event loop was blocked, the ping's reply may have arrived meanwhile, and is read first.
       if (silent || session.connecting) setImmediate(giveUp);
       else silent = session.ping(() => { silent = false; });
     }, ASKED_EVERY_MS).unref();
@@ -98,21 +98,21 @@ class Place {
   }
 }
 
-// Clients that attend: they say goodbye when the process has nothing left to do.
+// The clients with an Attend call. They deregister when the event loop becomes empty.
 const attending = new Set<Attendance>();
 const leaveAll = (): void => { for (const one of attending) void one.leave(); };
 
-/** Several coordinators lead where there are several groups of them. */
+/** One Attend call for each leader. A cluster with several groups has several leaders. */
 export class Attendance {
-  /** Goes with each Begin. */
+  /** The client id, which is sent with each Begin. */
   readonly client = randomInt(1, 2 ** 48 - 1);
-  readonly #places = new Map<string, Place>();  // By endpoint, the one that was used last at the end.
+  readonly #places = new Map<string, Place>();  // By endpoint, least recently used first.
 
-  /** `goodbye` tells the coordinators that this client leaves its transactions to others. `flush` precedes it. */
+  /** `goodbye` notifies the coordinators that this client leaves its transactions to others. `flush` precedes it. */
   constructor(readonly tls: Tls | undefined, readonly goodbye: (client: number) => Promise<unknown>,
     readonly flush: () => Promise<unknown>) {}
 
-  /** A transaction was begun there. */
+  /** Called when a transaction has begun at this endpoint. */
   attend(endpoint: string): void {
     const place = this.#places.get(endpoint) ?? new Place(endpoint, this.client, this.tls);
     this.#places.delete(endpoint);

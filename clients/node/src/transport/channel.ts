@@ -14,19 +14,18 @@ import type {Tls} from './tls.js';
 export interface CallOptions {
   readonly timeoutMs: number;
   readonly signal?: Signal | undefined;
-  /** Go with the call, and are replaced by those of its answer. */
+  /** Sent with the call, and replaced by the headers of its reply. */
   readonly headers?: Map<string, string> | undefined;
 }
 
-const MESSAGE_BYTES_MAX = 16 << 20;  // Results are at most 4 MiB, plus their wrapping.
+const MESSAGE_BYTES_MAX = 16 << 20;  // Results are at most 4 MiB, plus their framing.
 const OPTIONS = {
   'grpc.max_receive_message_length': MESSAGE_BYTES_MAX,
-  // Repeating is our business: we know which repeats are safe.
+  // This package does its own retries, because only it knows which are safe.
   'grpc.enable_retries': 0,
   'grpc.initial_reconnect_backoff_ms': 100,
   'grpc.max_reconnect_backoff_ms': 500,
-  // A host that froze says nothing, not even that its connection broke: while a call waits, ask
-  // whether anybody is there.
+  // A frozen host does not close its connections, so send keepalive pings while a call waits.
   'grpc.keepalive_time_ms': 1000,
   'grpc.keepalive_timeout_ms': 1500,
   'grpc.keepalive_permit_without_calls': 0,
@@ -135,8 +134,8 @@ export class Channel {
     }
   }
 
-  /** Dials if need be. False: after `patienceMs` it is still being dialled, which goes on. True: it is
-   * connected, or could not be, which the next call says. */
+  /** Connects if necessary. False: the attempt is still in progress after `patienceMs`, and continues. True: it has
+   * succeeded or failed; the next call reports a failure. */
   async dialled(patienceMs: number): Promise<boolean> {
     const channel = this.#client.getChannel();
     const until = Date.now() + patienceMs;
@@ -156,6 +155,6 @@ export class Channel {
   }
 }
 
-/** The bytes of a request, made once: a repeated call is the very same. */
+/** Encodes a request once, so that a retry sends identical bytes. */
 export const encode = <Request>(method: Method<Request, unknown>, request: Draft<Request>): Buffer =>
   method.request.encode(request);

@@ -1,5 +1,4 @@
-// The nodes of a group of coordinators: finds the one that leads, and repeats calls that may be
-// repeated.
+// The coordinator nodes: finds the leader, and retries the calls that are safe to retry.
 import {status, type ServiceError} from '@grpc/grpc-js';
 import {invalid} from '../values/errors.js';
 import type {Signal} from '../values/signal.js';
@@ -9,16 +8,15 @@ import {Channel, checkEndpoint, encode} from './channel.js';
 import {mayAskAgain, serviceError, toFailure, type Failure} from './failure.js';
 import type {Tls} from './tls.js';
 
-// Wrong hints, or coordinators that come and go at ever new addresses, must not make the list grow
-// without end.
+// Bounds the list despite wrong leader hints, or coordinators that restart at new addresses.
 const NODES_MAX = 16;
-// For a node that is far away; a host that is down would take as long as dialling may.
+// Long enough for a distant node. A host that is down would otherwise take the full connect timeout.
 const DIAL_PATIENCE_MS = 1000;
-// A try that begins at the very end still gets a chance to be answered.
+// The minimum timeout, so that an attempt that starts just before the deadline can still get a reply.
 const TRY_MIN_MS = 100;
-// A group without a leader has one within a second, and many wait for it.
+// A group elects a leader within a second, and many callers wait for it.
 const PAUSE_MAX_MS = 100;
-// For so long, a node that could not be reached is tried only after the others.
+// For this long, an unreachable node is tried only after the others.
 const AVOID_MS = 10_000;
 // Gtrids come in request headers, so the number of their groups must be bounded.
 const GROUPS_MAX = 1024;
@@ -34,7 +32,7 @@ export const groupOf = (id: string): string => id.split('.')[2] ?? FIRST_GROUP;
 export interface Patience<Reply> {
   readonly giveUp: Deadline;
   readonly mayRepeat?: (failure: Failure) => boolean;
-  /** Otherwise the answer is asked for again. */
+  /** Whether the reply is final. Otherwise the call is retried. */
   readonly settled?: (reply: Reply) => boolean;
   readonly signal?: Signal | undefined;
   /** Default: the group of the request's gtrid, or the first. */
@@ -50,7 +48,7 @@ export type Answer<Reply> =
   | {readonly reply?: undefined; readonly endpoint?: undefined; readonly failure: Failure};
 
 export class Coordinators {
-  // Those of the options, then leaders that others named; of those, the oldest makes room.
+  // The configured nodes, then those from leader hints. Of the latter, the oldest is evicted first.
   readonly #nodes: Channel[] = [];
   readonly #configured: number;
   #oldestNamed = 0;
@@ -77,8 +75,8 @@ export class Coordinators {
     this.#configured = this.#nodes.length;
   }
 
-  /** Calls until the answer is settled, a failure may not be repeated, or patience ends; then answers
-   * the last failure. At least one try is made. Rejects with Interrupted alone. */
+  /** Retries until the reply is settled, a failure is not retryable, or the deadline expires. In the last two cases it
+   * returns the last failure. Makes at least one attempt. Rejects only with Interrupted. */
   async call<Request, Reply>(method: Method<Request, Reply>, request: Draft<Request>,
     patience: Patience<Reply>): Promise<Answer<Reply>> {
     const {giveUp, mayRepeat = mayAskAgain, settled = () => true, signal, headers, waitMs = 0} = patience;
@@ -109,7 +107,7 @@ export class Coordinators {
         this.#remember(group, node);
       }
       if (giveUp.left === 0 || failure.retryDelayMs > giveUp.left) return {failure};
-      // Another node is asked at once; when all have been asked, time must pass.
+      // An untried node is called immediately. After all have been tried, back off.
       if (!tried.has(node) && tried.size < NODES_MAX) continue;
       tried.clear();
       await sleep(Math.min(backoff.next(failure.retryDelayMs), giveUp.left), signal);

@@ -1,4 +1,4 @@
-// Why a call failed, read from gRPC's error, and whether it is worth another try.
+// Derives the cause of a failed call from gRPC's error, and decides whether to retry.
 import {Metadata, status, type ServiceError} from '@grpc/grpc-js';
 import {ErrorDetail, StatusDetails, type Reason} from '../generated/messages.js';
 import {AssentError, type ErrorDetails} from '../values/errors.js';
@@ -6,8 +6,8 @@ import {AssentError, type ErrorDetails} from '../values/errors.js';
 export interface Failure {
   readonly code: status;
   readonly message: string;
-  /** The server itself said so (with an ErrorDetail, or by a code that only servers use), or it was never reached.
-   * Otherwise the error comes from the way there and back, and the request may or may not have had its effect. */
+  /** The server itself returned the error (with an ErrorDetail, or a code that only servers use), or was never reached.
+   * Otherwise it is a transport error, and the request may or may not have taken effect. */
   readonly clear: boolean;
   readonly neverSent: boolean;
   readonly reason: Reason;
@@ -27,12 +27,12 @@ export function serviceError(code: number, details: string, detail?: Buffer): Se
   return Object.assign(new Error(details), {code: known, details, metadata});
 }
 
-// Codes that gRPC's own libraries never make up.
+// Codes that the gRPC libraries never generate themselves.
 const ONLY_SERVERS_SAY = new Set([
   status.INVALID_ARGUMENT, status.NOT_FOUND, status.ALREADY_EXISTS, status.FAILED_PRECONDITION,
   status.ABORTED, status.OUT_OF_RANGE, status.DATA_LOSS, status.PERMISSION_DENIED]);
 
-/** Undefined if it is none: what other programs put there, such as a proxy, need not parse. */
+/** Undefined if the bytes do not parse: another program, such as a proxy, may have set them. */
 function decoded<T>(type: {decode(bytes: Uint8Array): T}, bytes: Uint8Array): T | undefined {
   try {
     return type.decode(bytes);
@@ -53,10 +53,10 @@ function detailOf(error: ServiceError): ErrorDetail | undefined {
   return decoded(ErrorDetail, bytes);
 }
 
-// What gRPC or this package says when it has no connection to send anything on.
+// The messages of gRPC and this package for a request that was not sent for lack of a connection.
 const NEVER_SENT = /^(No connection established|Name resolution failed|no connection within)/;
 
-// Without gRPC's own frame: "No connection established. Last error: Error: connect ECONNREFUSED 127.0.0.1:7400.
+// Removes gRPC's surrounding text: "No connection established. Last error: Error: connect ECONNREFUSED 127.0.0.1:7400.
 // Resolution note: ".
 function plain(details: string): string {
   const [, inner] = /^No connection established\. Last error: (?:Error(?: \[\w+\])?: )?(.*?)\s*\.? Resolution note:/s
@@ -64,7 +64,7 @@ function plain(details: string): string {
   return inner === undefined ? details : `no connection: ${inner.replace(/ \(\d{4}-[^)]*\)$/, '')}`;
 }
 
-// What people can do about a connection that could not be made.
+// The remedy for a failed connection attempt.
 function hint(message: string): string {
   if (message.includes('Last error: Failed to connect')) {
     return ': the server closed the connection immediately; it may require TLS and a client certificate signed by ' +
@@ -84,7 +84,7 @@ function hint(message: string): string {
   return '';
 }
 
-/** `doing` says what was tried and where; it begins the message. */
+/** `doing` names the operation and the server; it begins the message. */
 export function toFailure(error: ServiceError, doing: string): Failure {
   const detail = detailOf(error);
   const neverSent = detail === undefined && NEVER_SENT.test(error.details);
@@ -100,7 +100,7 @@ export function toFailure(error: ServiceError, doing: string): Failure {
   };
 }
 
-/** Of a call to an agent: the answer was lost on the way, or says to come back. */
+/** Whether a failed call to an agent is transient: the reply was lost, or the agent asks for a retry. */
 export function isPassing({code, clear}: Failure): boolean {
   switch (code) {
     case status.UNAVAILABLE:
@@ -117,8 +117,8 @@ export function isPassing({code, clear}: Failure): boolean {
   }
 }
 
-/** Begin may be repeated after an unclear answer: it costs an id, and what it began ends at its
- * deadline. */
+/** Begin may be retried after an ambiguous failure: that uses another id, and any transaction that it began expires at
+ * its deadline. */
 export const mayBeginAgain = ({code}: Failure): boolean =>
   code === status.UNAVAILABLE || code === status.RESOURCE_EXHAUSTED || code === status.DEADLINE_EXCEEDED;
 
@@ -126,8 +126,8 @@ const REQUEST_IS_WRONG = new Set([
   status.INVALID_ARGUMENT, status.FAILED_PRECONDITION, status.PERMISSION_DENIED, status.UNAUTHENTICATED,
   status.UNIMPLEMENTED]);
 
-/** Commit, Rollback and Get: anything unforeseen leaves the outcome in doubt, so ask again, unless the
- * request itself is at fault. */
+/** Commit, Rollback and Get: any unexpected error leaves the outcome unknown, so retry unless the request itself is
+ * invalid. */
 export const mayAskAgain = ({code}: Failure): boolean => !REQUEST_IS_WRONG.has(code);
 
 export const isDenied = ({code}: Failure): boolean => code === status.PERMISSION_DENIED;

@@ -19,7 +19,7 @@ export class NewerCalls {
 
   noteOutdated(gtrid: string): void { this.#outdated.set(groupOf(gtrid), new Deadline(OUTDATED_MS)); }
 
-  /** As `Coordinators.call`. UNIMPLEMENTED is the answer of the leader. */
+  /** As `Coordinators.call`. An UNIMPLEMENTED failure comes from the leader. */
   async call<Request, Reply>(method: Method<Request, Reply>, request: Draft<Request> & {gtrid: string},
     patience: Patience<Reply>): Promise<Answer<Reply>> {
     const {coordinators} = this;

@@ -1,5 +1,5 @@
-// Reports the branches that this process has committed. A report travels with the next call to the coordinators,
-// or alone if none follows.
+// Reports the branches that this process has committed. A report is sent with the next call to the coordinators, or
+// separately if none follows.
 import {ReportFinished} from '../generated/messages.js';
 import {Deadline} from '../values/time.js';
 import {clearTimeout, performance, setTimeout} from '../values/timers.js';
@@ -8,7 +8,7 @@ import {mayAskAgain} from './failure.js';
 
 export const REPORT_FOR_MS = 1000;
 const ALONE_AFTER_MS = 250;  // Well before finish_grace (2 s) has passed.
-// Outlasts an election: only a report tells a new leader the outcome of a one-phase commit.
+// Outlasts an election: a new leader learns the outcome of a one-phase commit only from a report.
 const RETRIED_FOR_MS = 30_000;
 const PER_CALL_MAX = 256;
 const WAITING_MAX = 16_384;  // Beyond it new ones are dropped.
@@ -30,12 +30,12 @@ export class Reports {
       this.#timer = undefined;
       this.flush().catch(() => undefined);  // The client was closed.
     }, ALONE_AFTER_MS);
-    // A process that has nothing else to do may end.
+    // The timer must not keep the process alive.
     this.#timer.unref();
   }
 
-  /** Takes the oldest of one group for a request that is about to go out. If it fails, `add` them again: reporting
-   * twice is harmless. */
+  /** Takes the oldest reports of one group for a request that is about to be sent. If it fails, `add` them again: a
+   * duplicate report is harmless. */
   take(group = groupOf(this.#waiting[0] ?? '')): string[] {
     const taken: string[] = [];
     const rest: string[] = [];
@@ -44,7 +44,7 @@ export class Reports {
     return taken;
   }
 
-  /** Sends those that are waiting now. */
+  /** Sends the queued reports. */
   async flush(): Promise<void> {
     const calls = [];
     for (let some = this.take(); some.length > 0; some = this.take()) calls.push(this.#send(some));

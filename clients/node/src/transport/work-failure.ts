@@ -1,5 +1,4 @@
-// What a failed piece of work means for its transaction: whether the caller may go on, or can only roll
-// back.
+// Maps a failed call or statement to its effect on the transaction: the caller may continue, or can only roll back.
 import {status} from '@grpc/grpc-js';
 import {isRetryable} from '../generated/database-errors.js';
 import type {AbortCause, BranchRefusal, StatementError as StatementErrorMessage} from '../generated/messages.js';
@@ -10,7 +9,7 @@ import {deniedWork, isDenied, type Failure} from './failure.js';
 
 export interface WorkFailure {
   readonly error: AssentError;
-  /** Set: the transaction can only roll back, and a commit will name this. */
+  /** If set, the transaction can only roll back, and a commit will report this cause. */
   readonly dooms?: AbortCause;
 }
 
@@ -21,14 +20,14 @@ export interface Caller {
   readonly signal: Signal;
 }
 
-/** Where it happened, for the error. */
+/** The transaction and resource to name in the error. */
 export interface Place {
   readonly gtrid: string;
   readonly resource: string;
 }
 
-/** Of a call that was not answered with success in the end. `unclear`: some try may have had its effect,
- * so nothing short of an answer is harmless. */
+/** Classifies a call that has finally failed. `unclear`: an attempt may have taken effect, so no failure is
+ * harmless. */
 export function readFailure(failure: Failure, unclear: boolean, retriedMs: number, place: Place): WorkFailure {
   const harmless = (code: ErrorCode): WorkFailure => {
     const retryable = code === 'UNAVAILABLE' || (code === 'LIMIT' && failure.code === status.RESOURCE_EXHAUSTED);
@@ -42,7 +41,7 @@ export function readFailure(failure: Failure, unclear: boolean, retriedMs: numbe
       ` (no definite reply within ${retriedMs} ms; the request may or may not have been executed)`);
   }
   switch (failure.code) {
-    // The doors promise that nothing was done.
+    // With these codes, the API guarantees that the request had no effect.
     case status.INVALID_ARGUMENT:
       return harmless(failure.reason === 'LIMIT' ? 'LIMIT' : 'INVALID_ARGUMENT');
     case status.RESOURCE_EXHAUSTED:
@@ -63,13 +62,13 @@ export function readFailure(failure: Failure, unclear: boolean, retriedMs: numbe
   }
 }
 
-// Without the agent's own frame, since the error says the same: "statement of GID on bank_pg: ERROR:  ... (23505)".
+// Removes the agent's prefix and suffix, which the error repeats: "statement of GID on bank_pg: ERROR: ... (23505)".
 const plain = (message: string, code: string): string => {
   const inner = message.replace(/^statement (?:of assent:\S+?(?: on \w+)?|failed): (?:ERROR: +)?/, '');
   return code && inner.endsWith(` (${code})`) ? inner.slice(0, -code.length - 3) : inner;
 };
 
-/** Of a statement that a database refused, or of a branch that votes no. */
+/** Classifies a statement that a database rejected, or a branch that votes no. */
 export function readRefusal(refusal: StatementErrorMessage | BranchRefusal, place: Place): WorkFailure {
   const {cause, databaseCode, message} = refusal;
   const statement = 'branchDoomed' in refusal;

@@ -1,8 +1,8 @@
-// The text by which a transaction is passed on to another service, as the value of a header or of gRPC
-// metadata: "<gtrid>;remaining-ms=<number>", followed by ";token=<token>" if the cluster has an access policy.
+// The context that passes a transaction to another service, as the value of a header or of gRPC metadata:
+// "<gtrid>;remaining-ms=<number>", followed by ";token=<token>" if the cluster has an access policy.
 import {invalid} from './errors.js';
 
-/** The header, or the key of gRPC's metadata, that carries it. */
+/** The header, or gRPC metadata key, that carries the transaction's context. */
 export const TRANSACTION_HEADER = 'assent-transaction';
 
 /** Stands for the gtrid in the test mode. No coordinator accepts it. */

@@ -1,5 +1,5 @@
-// Dates as databases write them. A time without a zone is taken as pg and mysql2 take it: as the
-// process's own, or as UTC where that is asked for.
+// The databases' text formats of dates. As in pg and mysql2, a time without a zone is interpreted in the process's time
+// zone, or in UTC if requested.
 
 /** How dates and times are returned: as Date, with zoneless times read as `local` or `utc`; or as the database's
  * `text`, which keeps microseconds. */
@@ -10,7 +10,7 @@ const TIME = /(?:[ T](\d\d):(\d\d):(\d\d)(?:\.(\d{1,6}))?)?/;
 const OFFSET = /(?:([+-])(\d\d)(?::(\d\d))?(?::(\d\d))?)?/;
 const FORM = new RegExp(`^${DAY.source}${TIME.source}${OFFSET.source}$`);
 
-/** What no Date can hold stays text: infinity, 0000-00-00, years before our era. */
+/** Values that a Date cannot represent remain text: infinity, 0000-00-00, and years BC. */
 export function readDate(text: string, form: DateForm): Date | string {
   const match = form === 'text' ? null : FORM.exec(text);
   if (!match) return text;
@@ -35,9 +35,9 @@ export function readDate(text: string, form: DateForm): Date | string {
 
 const digits = (number: number, length = 2): string => String(number).padStart(length, '0');
 
-/** With its offset on PostgreSQL, which is then right for every type; MariaDB and MySQL take none. */
+/** Includes the UTC offset on PostgreSQL, which is correct for every type. MariaDB and MySQL get no offset. */
 export function writeDate(date: Date, form: DateForm, postgres: boolean): string {
-  // So moved, the parts in UTC are those of the wanted zone.
+  // After this shift, the UTC fields are those of the requested zone.
   const offset = form === 'utc' ? 0 : -date.getTimezoneOffset();
   const moved = new Date(date.getTime() + offset * 60_000);
   const year = moved.getUTCFullYear();

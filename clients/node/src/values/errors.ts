@@ -1,5 +1,4 @@
-// What this package throws. An error of yours that leaves the function of a transaction is thrown on
-// as it is.
+// The errors of this package. An application error that escapes a transaction's function is rethrown unchanged.
 import type {AbortCause, BranchCause} from '../generated/messages.js';
 
 /** A machine-readable error category. */
@@ -76,11 +75,11 @@ export class AssentError extends Error {
     this.retryable = details.retryable ?? false;
     const {gtrid, resource, branchCause, databaseCode = ''} = details;
     const [errno, state] = databaseCode.includes('/') ? databaseCode.split('/') : [undefined, databaseCode];
-    // What is not known is left out, so that a printed error shows what there is.
+    // Unknown fields are omitted, so that a printed error shows only the known ones.
     if (gtrid) this.gtrid = gtrid;
     if (resource) this.resource = resource;
     if (branchCause && branchCause !== 'UNSPECIFIED') this.branchCause = branchCause;
-    // Agents put words of their own there, where no database has said anything.
+    // Agents set a code of their own if the error does not come from a database.
     if (state && /^[0-9A-Z]{5}$/.test(state)) this.sqlState = state;
     if (errno !== undefined) this.errno = Number(errno);
   }

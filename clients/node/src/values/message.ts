@@ -1,4 +1,4 @@
-// Builds a message from the arguments of `publish`, and refuses what no destination would accept.
+// Builds a message from the arguments of `publish`, and rejects values that no destination would accept.
 import {randomUUID} from 'node:crypto';
 import {invalid} from './errors.js';
 import {checkOptions, type OptionTypes} from './options.js';

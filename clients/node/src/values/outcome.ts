@@ -1,4 +1,4 @@
-// What became of a transaction, as the coordinators tell it.
+// The outcome of a transaction, as the coordinators report it.
 import {isRetryable} from '../generated/database-errors.js';
 import type {Abort as AbortMessage, AbortCause, BranchCause, CommitReply, Outcome as OutcomeName,
   PendingBranch as PendingMessage, RollbackReply, Transaction} from '../generated/messages.js';
@@ -42,7 +42,7 @@ export interface Outcome {
 export const UNKNOWN: Outcome = {outcome: 'UNKNOWN', applied: false, pending: [], heuristic: false};
 export const unknownBecause = (why: string): Outcome => ({...UNKNOWN, why});
 
-/** A word of a newer coordinator counts as UNKNOWN. */
+/** An unrecognized value from a newer coordinator counts as UNKNOWN. */
 export const wordOf = (outcome: OutcomeName): OutcomeWord =>
   outcome === 'UNSPECIFIED' ? 'UNKNOWN' : outcome;
 
@@ -59,7 +59,7 @@ export function isTransientAbort({reason, branchCause}: Pick<Abort, 'reason' | '
     case 'DEADLOCK':
     case 'JOIN_UNFINISHED':
       return true;
-    // Also told of a branch that a refused statement has ended.
+    // Also reported for a branch that a failed statement has ended.
     case 'BRANCH_LOST':
       return branchCause === 'UNSPECIFIED' || isRetryable(branchCause);
     case 'BRANCH_VOTED_NO':
@@ -82,7 +82,7 @@ const readAbort = (abort: AbortMessage | undefined): Abort => ({
 
 const readPending = ({resource, gid, reason}: PendingMessage): PendingBranch => ({resource, gid, reason});
 
-/** Of Commit, Batch, Rollback or the calls of a join. */
+/** Reads the reply to Commit, Batch, Rollback or a call of a join. */
 export function readReply(reply: CommitReply | RollbackReply): Outcome {
   const outcome = wordOf(reply.outcome);
   const commit = 'applied' in reply ? reply : undefined;
@@ -95,7 +95,7 @@ export function readReply(reply: CommitReply | RollbackReply): Outcome {
   };
 }
 
-/** Of Get. */
+/** Reads the transaction in a reply to Get. */
 export function readTransaction(transaction: Transaction): Outcome {
   const outcome = wordOf(transaction.outcome);
   const committing = outcome === 'COMMITTED' ?

@@ -1,5 +1,5 @@
-// Parameters of statements: JavaScript's values as the protocol has them. They travel beside the SQL
-// and never become a part of it.
+// Converts statement parameters from JavaScript values to protocol values. They are sent separately from the SQL, and
+// are never interpolated into it.
 import {types} from 'node:util';
 import type {Value} from '../generated/messages.js';
 import type {Draft} from '../wire/codec.js';
@@ -12,7 +12,7 @@ import {invalid, messageOf} from './errors.js';
 export type Parameter = null | boolean | number | bigint | string | Uint8Array | Date | Decimal |
   {toFixed(): string} | readonly unknown[] | object;
 
-/** What the form of a parameter depends on. */
+/** The settings that determine the encoding of a parameter. */
 export interface ParameterForm {
   readonly postgres: boolean;
   readonly dates: DateForm;
@@ -21,7 +21,7 @@ export interface ParameterForm {
 const INT64_MAX = 2n ** 63n - 1n;
 const LONE_SURROGATE = /\p{Surrogate}/u;
 
-/** Whether some parameter is written in another way on PostgreSQL than on MariaDB and MySQL. */
+/** Whether any parameter is encoded differently on PostgreSQL than on MariaDB and MySQL. */
 export const needKind = (parameters: readonly unknown[]): boolean =>
   parameters.some((value) => types.isDate(value) || Array.isArray(value));
 
@@ -62,7 +62,7 @@ function fromNumber(value: number, name: string): Draft<Value> {
     throw invalid(`${name} is ${value}, which exceeds the safe integer range: pass a bigint, ` +
       `such as BigInt('${BigInt(value)}')`);
   }
-  // Exactly the digits that people see; else MariaDB and MySQL would compute with floating point.
+  // Send the printed digits as an exact number. Otherwise MariaDB and MySQL would compute in floating point.
   const digits = withoutExponent(String(value));
   return /^-?[\d.]+$/.test(digits) ? exact(digits) : {real: value};
 }
@@ -91,7 +91,7 @@ function fromObject(value: object, name: string, form: ParameterForm): Draft<Val
   }
 }
 
-// PostgreSQL's own form of an array: {"a","b",NULL}.
+// PostgreSQL's array literal: {"a","b",NULL}.
 function toArrayText(array: readonly unknown[], name: string, form: ParameterForm): string {
   const items = array.map((item, index) => {
     if (Array.isArray(item)) return toArrayText(item, name, form);

@@ -1,8 +1,8 @@
 // PostgreSQL's text form of arrays, such as {1,NULL,"a \"b\""} or {{1,2},{3,4}}.
 
-/** Reads it; each element that is not NULL goes through `element`. */
+/** Parses an array, and converts each non-NULL element with `element`. */
 export function readArray(text: string, element: (text: string) => unknown): unknown[] {
-  // Arrays whose first index is not 1 name it in front: [0:1]={7,8}.
+  // An array whose first index is not 1 begins with its bounds: [0:1]={7,8}.
   let at = text.startsWith('[') ? text.indexOf('=') + 1 : 0;
 
   function readItem(): unknown {

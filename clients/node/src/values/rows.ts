@@ -1,4 +1,4 @@
-// Rows of results as JavaScript's values, by the type of each column.
+// Converts result rows to JavaScript values, according to the type of each column.
 import type {Column as ColumnMessage, ResultSet, Row as RowMessage, StatementResult, Value}
   from '../generated/messages.js';
 import {readDate, type DateForm} from './dates.js';
@@ -10,7 +10,7 @@ export interface Column {
   readonly type: string;
 }
 
-// Callers know their columns; `execute<{balance: bigint}>(...)` says so.
+// Callers can declare their column types: `execute<{balance: bigint}>(...)`.
 // eslint-disable-next-line @typescript-eslint/no-explicit-any
 export type AnyRow = Record<string, any>;
 
@@ -32,7 +32,7 @@ export interface RowStream<Row = AnyRow> extends AsyncGenerator<Row, void, void>
 type Read = (value: Value) => unknown;
 type ReadText = (text: string) => unknown;
 
-// By PostgreSQL's numbers, which are fixed for ever. Arrays have no names of their own in results.
+// By PostgreSQL's type OIDs, which never change. Results do not name array types.
 const ARRAYS: Readonly<Record<string, string>> = {
   'oid 1000': 'bool', 'oid 1001': 'bytea', 'oid 1005': 'int4', 'oid 1007': 'int4', 'oid 1016': 'int8',
   'oid 1009': 'text', 'oid 1014': 'text', 'oid 1015': 'text', 'oid 1021': 'float8', 'oid 1022': 'float8',
@@ -40,7 +40,7 @@ const ARRAYS: Readonly<Record<string, string>> = {
   'oid 2951': 'uuid', 'oid 199': 'json', 'oid 3807': 'jsonb',
 };
 
-// Of what arrives as text, or stands in an array.
+// The parser for a value that arrives as text, or is an array element.
 function textReader(type: string, dates: DateForm): ReadText | undefined {
   switch (type) {
     case 'date': case 'timestamp': case 'timestamptz': case 'DATE': case 'DATETIME': case 'TIMESTAMP':
@@ -63,7 +63,7 @@ function reader(type: string, dates: DateForm): Read {
   const readElement = element && (ELEMENTS[element] ?? textReader(element, dates) ?? String);
   const readText = readElement ? (text: string): unknown => readArray(text, readElement) :
     textReader(type, dates);
-  // 64 bits are more than a number holds; whoever computes must not depend on how large it happens to be.
+  // A number cannot hold 64 bits. These types are always bigint, so that the type does not depend on the value.
   const large = type === 'int8' || type.startsWith('BIGINT');
   return (value) => {
     if (value.integer !== undefined) return large ? BigInt(value.integer) : value.integer;
@@ -72,10 +72,10 @@ function reader(type: string, dates: DateForm): Read {
   };
 }
 
-/** Reads the rows under those columns, each as an object. */
+/** Returns a function that converts a row with these columns to an object. */
 export function rowReader(columns: readonly ColumnMessage[], dates: DateForm): (row: RowMessage) => AnyRow {
   const readers = columns.map(({name, type}) => [name, reader(type, dates)] as const);
-  // fromEntries makes a column called __proto__ one like any other.
+  // fromEntries treats a column named __proto__ as an ordinary property.
   return ({values}) => Object.fromEntries(
     readers.map(([name, read], index) => [name, read(values[index] ?? NULL)]));
 }

@@ -60,7 +60,7 @@ export const currentTask = (): Task | undefined => storage.getStore()?.task;
 /** The mark of a plain transaction of a framework or a driver. A task, a scope and `outside` begin without one. */
 export const currentMark = (): object | undefined => storage.getStore()?.mark;
 export const withMark = <T>(mark: object, work: () => T): T => storage.run({...storage.getStore(), mark}, work);
-/** Marks the rest of the running code, and whatever that starts or awaits. */
+/** Marks the rest of the running code, and everything that it starts or awaits. */
 export function setMark(mark: object): void { storage.enterWith({...storage.getStore(), mark}); }
 
 export const inTask = <T>(task: Task, work: () => T): T => storage.run({scope: currentScope(), task}, work);

@@ -1,4 +1,4 @@
-// Times are counted from now on the monotonic clock; wall time plays no part.
+// Deadlines and delays. They use the monotonic clock, never the wall clock.
 import {ignore} from './patch.js';
 import type {Signal} from './signal.js';
 import {clearTimeout, performance, setTimeout} from './timers.js';
@@ -12,20 +12,19 @@ export class Deadline {
   }
 }
 
-/** The caller's signal ended a call or a pause: `reason` is the signal's. What was asked may have been
- * done. */
+/** The caller's signal interrupted a call or a sleep; `reason` is the signal's. The request may have taken effect. */
 export class Interrupted extends Error {
   constructor(readonly reason: unknown) { super('interrupted'); }
 }
 
-/** Rejects with Interrupted alone. */
+/** Rejects only with Interrupted. */
 export async function sleep(ms: number, signal?: Signal): Promise<void> {
   await finishesWithin(new Promise(ignore), ms, signal);
   if (signal?.aborted) throw new Interrupted(signal.reason);
 }
 
-/** Pauses between tries: doubling from 10 ms, with jitter so that many clients don't come back in one
- * wave, and never shorter than the server asked for. */
+/** Delays between retries. They double from 10 ms, have jitter so that clients do not retry simultaneously, and are
+ * never shorter than the server requested. */
 export class Backoff {
   #next = 10;
   constructor(readonly most = 500) {}
@@ -38,7 +37,7 @@ export class Backoff {
 
 export function rethrowInterrupted(error: unknown): never { throw error instanceof Interrupted ? error.reason : error; }
 
-/** Whether `work` settles before the time is up or the signal is aborted. Never rejects. */
+/** Whether `work` settles before the timeout expires or the signal is aborted. Never rejects. */
 export function finishesWithin(work: Promise<unknown>, ms: number, signal?: Signal): Promise<boolean> {
   return new Promise((resolve) => {
     const end = (finished: boolean): void => {

@@ -3,16 +3,16 @@
 // of this package.
 import {types} from 'node:util';
 
-/** What a 64-bit field holds: a number where that is exact, else a bigint. */
+/** The value of a 64-bit field: a number if that is exact, otherwise a bigint. */
 export type Integer64 = number | bigint;
 
 type Scalar = 'bool' | 'uint32' | 'int32' | 'uint64' | 'int64' | 'double' | 'string' | 'bytes';
-// An enumeration is the list of its names: the place of each is its number.
+// An enumeration is the list of its names, indexed by number.
 type Kind = Scalar | readonly string[] | Message<unknown>;
 type Presence = 'single' | 'optional' | 'repeated';
 type Field = readonly [number: number, name: string, kind: Kind, presence: Presence];
 
-/** A message to be sent: what is left out has its default. */
+/** A message to be sent. Omitted fields have their default values. */
 export type Draft<T> = T extends Uint8Array ? T
   : T extends readonly (infer Item)[] ? readonly Draft<Item>[]
   : T extends object ? {[Key in keyof T]?: Draft<T[Key]> | undefined}
@@ -25,7 +25,7 @@ export interface Method<Request, Reply> {
   readonly reply: Message<Reply>;
 }
 
-// How a field stands on the wire.
+// The wire types.
 const VARINT = 0, FIXED64 = 1, LENGTH = 2, FIXED32 = 5;
 
 function wireOf(kind: Kind): number {
@@ -187,7 +187,7 @@ export class Message<T> {
     while (reader.more) {
       const tag = Number(reader.unsigned());
       const field = this.#byNumber.get(Math.floor(tag / 8));
-      // Of a newer server.
+      // Skip the fields of a newer server.
       if (!field || wireOf(field[2]) !== tag % 8) {
         reader.skip(tag % 8);
         continue;
@@ -231,6 +231,6 @@ function read(reader: Reader, kind: Kind): unknown {
   if (kind === 'int32' || kind === 'int64') return reader.signed();
   if (kind instanceof Message) return kind.decode(reader.block());
   const value = reader.unsigned();
-  // A name that only a newer server knows counts as none.
+  // An unknown enumeration value from a newer server is read as the default.
   return typeof kind === 'string' ? value : kind[Number(value)] ?? kind[0];
 }

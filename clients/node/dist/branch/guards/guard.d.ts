@@ -54,7 +54,8 @@ export declare class Guard {
     stop(): Promise<boolean>;
     connectionLost(error: unknown): void;
     get waitsForStream(): boolean;
-    /** Whether an error that the application has caught has ended the transaction. If so, that becomes the failure. */
+    /** Whether an error that the application has caught has ended the transaction. If so, it is recorded as the
+     * failure. */
     hasGivenUp(): Promise<boolean>;
     /** The error for a statement that comes too late. */
     refusal(): unknown;

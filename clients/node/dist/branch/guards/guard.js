@@ -346,7 +346,8 @@ class Guard {
             }
         });
     }
-    /** Whether an error that the application has caught has ended the transaction. If so, that becomes the failure. */
+    /** Whether an error that the application has caught has ended the transaction. If so, it is recorded as the
+     * failure. */
     async hasGivenUp() {
         const doubt = this.#doubt;
         this.#doubt = undefined;

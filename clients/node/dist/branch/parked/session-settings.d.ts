@@ -15,7 +15,7 @@ export declare class SessionSettings {
     /** Postpones the statements that end a call. `onWritten` is called if their result shows that it has written. */
     release(savepoint: string, onWritten: () => void): void;
     protected restore?(onWritten: () => void): void;
-    /** The statement that removes what would outlast the transaction, if any. */
+    /** The statement that removes the settings that would outlast the transaction, if any. */
     get reset(): string;
 }
 export declare const settingsOf: ({ family }: Driver, run: Run, postponed: Postponed, lockTimeoutMs: number) => SessionSettings;

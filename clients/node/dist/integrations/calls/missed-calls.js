@@ -30,7 +30,7 @@ function watchMissedCalls() {
         (0, hosts_js_1.parseUrl)(path.startsWith('/') ? String(origin) : path));
     watch('http.client.request.start', ({ request }) => node_http_js_1.examined.has(request) || request.hasHeader(context_js_1.TRANSACTION_HEADER) ? undefined :
         (0, node_http_js_1.targetOf)(request, String(request.getHeader('host') ?? request.host)));
-    // This client's own servers speak gRPC, and may be on a listed host.
+    // This client's own servers use gRPC, and may be on a listed host.
     watch('http2.client.stream.created', ({ headers }) => String(headers['content-type']).startsWith('application/grpc') ||
         Object.keys(headers).some((name) => name.toLowerCase() === context_js_1.TRANSACTION_HEADER) ? undefined :
         (0, hosts_js_1.parseUrl)(`${String(headers[':scheme'])}://${String(headers[':authority'] ?? headers.host)}`));

@@ -25,10 +25,10 @@ const recorded_request_js_1 = require("./recorded-request.js");
 const REQUEST_CHANNEL = 'http.server.request.start';
 // Only the server on the Unix socket reads it.
 const ROUTE_HEADER = 'assent-route';
-// A parking without sessions ends with its last call, so the holder can change while a request is on its way.
+// A parking without sessions ends with its last call, so the holder can change while a request is in flight.
 const HOPS_MAX = 16;
 const HEADER_BYTES_MAX = 1 << 20;
-/** The directory is this user's alone, so no other user can send or receive a request. */
+/** Only this user can access the directory, so no other user can send or receive a request. */
 function socketOf(worker) {
     if (!/^[\da-f]{16}$/.test(worker))
         throw (0, errors_js_1.invalid)(`${JSON.stringify(worker)} is not the id of a worker`);
@@ -79,7 +79,7 @@ class HandOff {
             return await reply;
         }
         catch (error) {
-            // Without a receipt, the caller's commit finds out what the holder has done.
+            // Without a receipt, the caller's commit determines whether the holder's work had effects.
             if (response.destroyed)
                 return { status: 503, headers: {}, body: Buffer.alloc(0) };
             throw error;

@@ -11,6 +11,6 @@ export declare class HeldResponse {
     /** Resolves when the handler has called end(). */
     get ended(): Promise<unknown>;
     get content(): StoredResponse;
-    /** Sends this response in place of whatever the handler has written. */
+    /** Sends this response in place of any output of the handler. */
     send({ status, headers, body }: StoredResponse): void;
 }

@@ -51,7 +51,7 @@ class HeldResponse {
         const { response } = this;
         return { status: response.statusCode, headers: { ...response.getHeaders() }, body: Buffer.concat(this.#chunks) };
     }
-    /** Sends this response in place of whatever the handler has written. */
+    /** Sends this response in place of any output of the handler. */
     send({ status, headers, body }) {
         const { response } = this;
         this.#state = 'sending';

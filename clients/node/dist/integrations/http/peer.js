@@ -2,7 +2,7 @@
 Object.defineProperty(exports, "__esModule", { value: true });
 exports.describePeer = describePeer;
 exports.presentPeer = presentPeer;
-// What an application can learn from a request's socket, in a form that another worker can receive.
+// The properties of a request's socket that an application can read, in a form that another worker can receive.
 const node_crypto_1 = require("node:crypto");
 const node_tls_1 = require("node:tls");
 const PROPERTIES = ['remoteAddress', 'remotePort', 'remoteFamily', 'localAddress', 'localPort', 'encrypted',

@@ -38,7 +38,7 @@ function route(pool, method, shared) {
             return undefined;
         }
         const endWait = shared.waiters.add();
-        // Unbound, a waiting checkout would be served in the scope of whoever releases a connection.
+        // Without the binding, a waiting checkout would run in the scope of the code that releases a connection.
         const served = node_async_hooks_1.AsyncResource.bind((error, connection, ...rest) => {
             endWait();
             callback(error, connection && shared.watch(connection), ...rest);

@@ -4,8 +4,8 @@ exports.hasPlainTransactions = exports.inPlainTransaction = void 0;
 exports.runPlainTransaction = runPlainTransaction;
 exports.expectManualTransaction = expectManualTransaction;
 exports.notePlainStatement = notePlainStatement;
-// Follows the transactions that a framework or a driver runs outside any scope, so that a scope can tell that it begins
-// inside one. Each marks the asynchronous context of the code that has begun it.
+// Tracks the transactions that a framework or a driver runs outside any scope, so that a scope can detect that it
+// begins inside one. Each marks the asynchronous context of the code that has begun it.
 const sql_js_1 = require("../../branch/guards/sql.js");
 const patch_js_1 = require("../../values/patch.js");
 const scope_js_1 = require("../../values/scope.js");

@@ -10,7 +10,7 @@ const own_transactions_js_1 = require("./own-transactions.js");
 const transaction_methods_js_1 = require("./transaction-methods.js");
 /** Returns the source's pool, unless the framework hides it. */
 function manageSource(links, source, framework) {
-    // Tests may pass imitations, and their own transactions.
+    // Tests may pass mocks, and their own transactions.
     if (links.testMode && (!links.safeguards.on || framework.inTransaction))
         return undefined;
     const pool = framework.owner && (0, sources_js_1.manage)(framework.owner);

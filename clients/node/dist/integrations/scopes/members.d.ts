@@ -14,6 +14,6 @@ export declare class Members<T> {
     workNested(tx: Transaction, level: Level, checkLimits: () => void): Promise<T>;
     /** The scope, or the join, has succeeded. Rejects with the error of a framework's hook. */
     succeed(): Promise<void>;
-    /** Returns what the scope throws: the framework's own error if its database has refused to commit. */
+    /** Returns the error that the scope throws: the framework's own error if its database has refused to commit. */
     fail(error: unknown): Promise<unknown>;
 }

@@ -118,7 +118,7 @@ class Members {
         if (failed)
             throw failed.error;
     }
-    /** Returns what the scope throws: the framework's own error if its database has refused to commit. */
+    /** Returns the error that the scope throws: the framework's own error if its database has refused to commit. */
     async fail(error) {
         const state = this.#tx?.enlistments.state;
         const undecided = error instanceof errors_js_1.UnknownOutcomeError && !state?.local;
@@ -225,7 +225,7 @@ class Members {
             one.member.settle(errorOf(one));
         return Promise.all(opened.map(({ finished }) => finished));
     }
-    /** After a join or a nested scope, nobody waits for the hooks. */
+    /** After a join or a nested scope, no caller waits for the hooks. */
     #warnOfHook = (failed) => {
         if (!failed || !this.#committed)
             return;

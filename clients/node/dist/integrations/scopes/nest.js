@@ -10,7 +10,7 @@ const scope_js_1 = require("../../values/scope.js");
 const bypass_js_1 = require("../pools/bypass.js");
 const scope_js_2 = require("./scope.js");
 const adapted = new WeakSet();
-/** The plugin does not tell its adapter the propagation, and does not know of scopes or of other plugins. */
+/** The plugin does not pass the propagation to its adapter, and is unaware of scopes and of other plugins. */
 function followPropagations(host) {
     if (adapted.has(host))
         return;

@@ -77,7 +77,7 @@ function checkNotInPlainTransaction(links, participants) {
         for (const participant of participants)
             (0, managed_sources_js_1.checkFirstUse)(participant);
 }
-/** @internal `attempt` runs a transaction, and repeats it as the options allow. */
+/** @internal `attempt` runs a transaction, and retries it as the options allow. */
 async function runScope(links, attempt, sources, work, options) {
     if (typeof work !== 'function')
         throw (0, errors_js_1.invalid)('misplaced argument: write client.scope(sources, work, options)');

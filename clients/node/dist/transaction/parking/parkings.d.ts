@@ -4,7 +4,7 @@ import { Parking } from './parking.js';
 export declare class Parkings {
     #private;
     readonly links: Links;
-    /** When a parking last began to give up its connections. */
+    /** When a parking last began to release its connections. */
     freedAt: number;
     private constructor();
     static of(links: Links): Parkings;

@@ -8,7 +8,7 @@ const parking_js_1 = require("./parking.js");
 const byClient = new WeakMap();
 class Parkings {
     links;
-    /** When a parking last began to give up its connections. */
+    /** When a parking last began to release its connections. */
     freedAt = 0;
     #open = new Map();
     constructor(links) {

@@ -1,4 +1,4 @@
-// Runs the application's calls on one enlisted connection, one at a time, and records what prevents the commit.
+// Runs the application's calls on one enlisted connection, one at a time, and records failures that prevent the commit.
 import type {Borrower, Operation, StatementKind} from '../../drivers/borrower.js';
 import {codeOf, driverFailure, isSessionBusy, mayEndTransaction} from '../../drivers/driver-errors.js';
 import {AssentError, messageOf} from '../../values/errors.js';
@@ -345,7 +345,8 @@ export class Guard {
     });
   }
 
-  /** Whether an error that the application has caught has ended the transaction. If so, that becomes the failure. */
+  /** Whether an error that the application has caught has ended the transaction. If so, it is recorded as the
+   * failure. */
   async hasGivenUp(): Promise<boolean> {
     const doubt = this.#doubt;
     this.#doubt = undefined;

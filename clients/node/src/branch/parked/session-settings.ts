@@ -24,7 +24,7 @@ export class SessionSettings {
 
   protected restore?(onWritten: () => void): void;
 
-  /** The statement that removes what would outlast the transaction, if any. */
+  /** The statement that removes the settings that would outlast the transaction, if any. */
   get reset(): string { return ''; }
 }
 
@@ -72,7 +72,7 @@ class PostgresSettings extends SessionSettings {
 
 const LOCK_WAITS = ['innodb_lock_wait_timeout', 'lock_wait_timeout'];
 
-/** MariaDB and MySQL have no settings for one transaction, so a call sees what any user of the pool would. */
+/** MariaDB and MySQL have no transaction-local settings, so a call sees the same settings as any user of the pool. */
 class MysqlSettings extends SessionSettings {
   #reset = '';
 

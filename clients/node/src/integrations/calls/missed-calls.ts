@@ -39,7 +39,7 @@ export function watchMissedCalls(): void {
   watch('http.client.request.start', ({request}: {request: ClientRequest}) =>
     examined.has(request) || request.hasHeader(TRANSACTION_HEADER) ? undefined :
       targetOf(request, String(request.getHeader('host') ?? request.host)));
-  // This client's own servers speak gRPC, and may be on a listed host.
+  // This client's own servers use gRPC, and may be on a listed host.
   watch('http2.client.stream.created', ({headers}: {headers: OutgoingHttpHeaders}) =>
     String(headers['content-type']).startsWith('application/grpc') ||
     Object.keys(headers).some((name) => name.toLowerCase() === TRANSACTION_HEADER) ? undefined :

@@ -22,11 +22,11 @@ import {CONNECTION_HEADERS, listenerOf, RecordedRequest, type Route} from './rec
 const REQUEST_CHANNEL = 'http.server.request.start';
 // Only the server on the Unix socket reads it.
 const ROUTE_HEADER = 'assent-route';
-// A parking without sessions ends with its last call, so the holder can change while a request is on its way.
+// A parking without sessions ends with its last call, so the holder can change while a request is in flight.
 const HOPS_MAX = 16;
 const HEADER_BYTES_MAX = 1 << 20;
 
-/** The directory is this user's alone, so no other user can send or receive a request. */
+/** Only this user can access the directory, so no other user can send or receive a request. */
 function socketOf(worker: string): string {
   if (!/^[\da-f]{16}$/.test(worker)) throw invalid(`${JSON.stringify(worker)} is not the id of a worker`);
   const user = process.getuid?.() ?? 0;
@@ -75,7 +75,7 @@ class HandOff {
       if (!await finishesWithin(reply, forMs)) gone();
       return await reply;
     } catch (error) {
-      // Without a receipt, the caller's commit finds out what the holder has done.
+      // Without a receipt, the caller's commit determines whether the holder's work had effects.
       if (response.destroyed) return {status: 503, headers: {}, body: Buffer.alloc(0)};
       throw error;
     } finally {

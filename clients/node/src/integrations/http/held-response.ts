@@ -59,7 +59,7 @@ export class HeldResponse {
     return {status: response.statusCode, headers: {...response.getHeaders()}, body: Buffer.concat(this.#chunks)};
   }
 
-  /** Sends this response in place of whatever the handler has written. */
+  /** Sends this response in place of any output of the handler. */
   send({status, headers, body}: StoredResponse): void {
     const {response} = this;
     this.#state = 'sending';

@@ -1,4 +1,4 @@
-// What an application can learn from a request's socket, in a form that another worker can receive.
+// The properties of a request's socket that an application can read, in a form that another worker can receive.
 import {X509Certificate} from 'node:crypto';
 import type {Socket} from 'node:net';
 import {TLSSocket} from 'node:tls';

@@ -31,7 +31,7 @@ function route(pool: object, method: string, shared: SharedPool): SharedPool {
       return undefined;
     }
     const endWait = shared.waiters.add();
-    // Unbound, a waiting checkout would be served in the scope of whoever releases a connection.
+    // Without the binding, a waiting checkout would run in the scope of the code that releases a connection.
     const served = AsyncResource.bind((error: unknown, connection?: object, ...rest: unknown[]) => {
       endWait();
       callback(error, connection && shared.watch(connection), ...rest);

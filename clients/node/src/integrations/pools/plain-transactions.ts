@@ -1,5 +1,5 @@
-// Follows the transactions that a framework or a driver runs outside any scope, so that a scope can tell that it begins
-// inside one. Each marks the asynchronous context of the code that has begun it.
+// Tracks the transactions that a framework or a driver runs outside any scope, so that a scope can detect that it
+// begins inside one. Each marks the asynchronous context of the code that has begun it.
 import {classify, defaultSyntax} from '../../branch/guards/sql.js';
 import type {Driver} from '../../drivers/driver.js';
 import {can, type Method} from '../../values/patch.js';

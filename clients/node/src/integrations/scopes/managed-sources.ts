@@ -11,7 +11,7 @@ import {isolatePrismaArrays} from './transaction-methods.js';
 
 /** Returns the source's pool, unless the framework hides it. */
 export function manageSource(links: Links, source: object, framework: Framework): SharedPool | undefined {
-  // Tests may pass imitations, and their own transactions.
+  // Tests may pass mocks, and their own transactions.
   if (links.testMode && (!links.safeguards.on || framework.inTransaction)) return undefined;
   const pool = framework.owner && manage(framework.owner);
   intercept(source, framework);

@@ -123,7 +123,7 @@ export class Members<T> {
     if (failed) throw failed.error;
   }
 
-  /** Returns what the scope throws: the framework's own error if its database has refused to commit. */
+  /** Returns the error that the scope throws: the framework's own error if its database has refused to commit. */
   async fail(error: unknown): Promise<unknown> {
     const state = this.#tx?.enlistments.state;
     const undecided = error instanceof UnknownOutcomeError && !state?.local;
@@ -228,7 +228,7 @@ export class Members<T> {
     return Promise.all(opened.map(({finished}) => finished));
   }
 
-  /** After a join or a nested scope, nobody waits for the hooks. */
+  /** After a join or a nested scope, no caller waits for the hooks. */
   readonly #warnOfHook = (failed: {error: unknown} | undefined): void => {
     if (!failed || !this.#committed) return;
     warn(`a ${this.level ? 'nested scope' : 'joined transaction'} was committed, but a hook failed`, failed.error);

@@ -53,7 +53,7 @@ export interface NestAdapter<Source extends object> {
 
 const adapted = new WeakSet();
 
-/** The plugin does not tell its adapter the propagation, and does not know of scopes or of other plugins. */
+/** The plugin does not pass the propagation to its adapter, and is unaware of scopes and of other plugins. */
 function followPropagations(host: object): void {
   if (adapted.has(host)) return;
   adapted.add(host);

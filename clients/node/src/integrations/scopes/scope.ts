@@ -109,7 +109,7 @@ function checkNotInPlainTransaction(links: Links, participants: readonly Partici
   if (links.safeguards.on) for (const participant of participants) checkFirstUse(participant);
 }
 
-/** @internal `attempt` runs a transaction, and repeats it as the options allow. */
+/** @internal `attempt` runs a transaction, and retries it as the options allow. */
 export async function runScope<T>(links: Links,
   attempt: (options: TransactionOptions, next: () => Attempt<Connections, T>) => Promise<T | undefined>,
   sources: Sources, work: ScopeWork<Sources, T>, options: ScopeOptions): Promise<T | undefined> {

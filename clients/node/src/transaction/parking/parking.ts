@@ -1,4 +1,4 @@
-// What this process keeps for one transaction between its calls (docs/internals/resumed-joins.md).
+// The state that this process keeps for one transaction between its calls (docs/internals/resumed-joins.md).
 //
 //   empty --> hooks --> parked --> prepared
 //     \---------\---------\-----> ended
@@ -18,7 +18,7 @@ import {ParkedSessions} from './parked-sessions.js';
 import {Turns} from './turns.js';
 
 type Stage =
-  | 'empty'  // It ends with its last call, and the leader forgets it then too.
+  | 'empty'  // It ends with its last call, and the leader then discards it too.
   | 'hooks'  // Hooks wait for the outcome, but the leader expects no PREPARE.
   | 'parked'  // It has branches, and waits for the leader's order.
   | 'prepared'  // Only the outcome may end its branches.

@@ -9,7 +9,7 @@ import {Parking} from './parking.js';
 const byClient = new WeakMap<Links, Parkings>();
 
 export class Parkings {
-  /** When a parking last began to give up its connections. */
+  /** When a parking last began to release its connections. */
   freedAt = 0;
   readonly #open = new Map<string, Parking>();
 

@@ -1,4 +1,4 @@
-// Matches the calls on one direct connection with their replies, and detects a silent server.
+// Matches the calls on one direct connection with their replies, and detects an unresponsive server.
 import type {Socket} from 'node:net';
 import {status} from '@grpc/grpc-js';
 import {DirectError} from '../../generated/messages.js';
