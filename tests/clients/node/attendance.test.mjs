@@ -1,4 +1,4 @@
-// A coordinator sees whether the process lives.
+// A coordinator detects whether the client process is alive.
 import assert from 'node:assert/strict';
 import {execFile} from 'node:child_process';
 import {once} from 'node:events';
@@ -22,7 +22,7 @@ async function house(Attend = () => undefined) {
   return {client, leader};
 }
 
-/** The numbers of those who attended, once there are so many. */
+/** Waits for `count` Attend calls, and returns their client ids. */
 async function came(leader, count) {
   for (;;) {
     const numbers = leader.asked('Attend').map(({client}) => client);
@@ -31,7 +31,7 @@ async function came(leader, count) {
   }
 }
 
-test('the client that begins attends until it says goodbye', {timeout}, async () => {
+test('a client that begins a transaction keeps Attend open until it closes', {timeout}, async () => {
   const {client, leader} = await house();
   for (let times = 0; times < 2; ++times) await client.transaction(() => {});
   const [number] = await came(leader, 1);
@@ -43,7 +43,7 @@ test('the client that begins attends until it says goodbye', {timeout}, async ()
   assert.equal(leader.asked('Attend').length, 1);
 });
 
-test('it comes again when its connection breaks', {timeout}, async () => {
+test('Attend is retried when its connection breaks', {timeout}, async () => {
   const {client, leader} = await house();
   await client.transaction(() => {});
   const [number] = await came(leader, 1);
@@ -51,7 +51,7 @@ test('it comes again when its connection breaks', {timeout}, async () => {
   assert.deepEqual(await came(leader, 2), [number, number]);
 });
 
-test('it comes again with the next transaction where the coordinator led no more', {timeout}, async () => {
+test('after a loss of leadership, the next transaction calls Attend again', {timeout}, async () => {
   const {client, leader} = await house(() => { throw refusal('UNAVAILABLE', 'it leads no more'); });
   await client.transaction(() => {});
   await came(leader, 1);
@@ -61,7 +61,7 @@ test('it comes again with the next transaction where the coordinator led no more
   }
 });
 
-test('it stays where its transactions are while it begins elsewhere', {timeout}, async () => {
+test('Attend stays open at one leader while transactions begin at another', {timeout}, async () => {
   const leaders = [];
   // The first Begin is answered by one, the second by the other, the third by the first again.
   let turn = 0;
@@ -87,14 +87,14 @@ test('an old coordinator is asked once', {timeout}, async () => {
   const {client, leader} = await house(() => { throw refusal('UNIMPLEMENTED', 'no such call'); });
   await client.transaction(() => {});
   await came(leader, 1);
-  await pause(1500);  // It would have come again.
+  await pause(1500);  // Long enough for a retry.
   await client.transaction(() => {});
   await client.close();
   assert.equal(leader.asked('Attend').length, 1);
   assert.deepEqual(leader.asked('ReportFinished'), []);
 });
 
-test('a process with nothing left to do ends, and leaves its transaction to others', {timeout}, async () => {
+test('an idle process exits, and leaves its transaction to others', {timeout}, async () => {
   // The reply to ReportFinished keeps the process alive until its Attend call has arrived.
   const leader = await coordinator({Attend: () => undefined, ReportFinished: () => came(leader, 1).then(() => ({}))});
   opened.push(leader);

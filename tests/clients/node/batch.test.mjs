@@ -1,4 +1,4 @@
-// When client.batch repeats its call, and what it reports.
+// When client.batch retries its call, and the errors that it reports.
 import assert from 'node:assert/strict';
 import {test} from 'node:test';
 import {Client} from '../../../clients/node/dist/index.mjs';

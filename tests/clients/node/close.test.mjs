@@ -1,4 +1,4 @@
-// What client.close waits for, and what it refuses.
+// The work that client.close waits for or refuses.
 import assert from 'node:assert/strict';
 import {test} from 'node:test';
 import {Client, outside} from '../../../clients/node/dist/index.mjs';

@@ -39,7 +39,7 @@ test('a closed connection and an invalid frame fail the calls that wait', async 
   }
 });
 
-test('a silent server is pinged, and given up unless it answers', async (t) => {
+test('an unresponsive server is pinged, and disconnected unless it replies', async (t) => {
   const {mock} = t.mock.method(realTimers, 'setInterval', () => ({unref: () => undefined}));
   const {sent, socket, call} = open(t);
   const waiting = call();

@@ -1,4 +1,4 @@
-// What a join does with a pooled session, for each answer of the coordinator and the database.
+// A join's handling of a pooled session, for each reply of the coordinator and the database.
 import assert from 'node:assert/strict';
 import {EventEmitter} from 'node:events';
 import {test} from 'node:test';
@@ -59,14 +59,14 @@ for (const [name, {handlers, options, errors, steps, reported = [], released = [
   'an abort': {handlers: {AwaitJoin: () => ABORTED}, steps: ['ROLLBACK', 'returned']},
   'a late decision': {handlers: {AwaitJoin: unlessReleased(never)}, options: {holdForMs: 0}, ...RELEASED},
   'a client that closes first': {handlers: {AwaitJoin: unlessReleased(never)}, ...RELEASED},
-  'a refusal to tell': {handlers: {AwaitJoin: unlessReleased(refuses('PERMISSION_DENIED'))}, ...RELEASED},
+  'a denied AwaitJoin': {handlers: {AwaitJoin: unlessReleased(refuses('PERMISSION_DENIED'))}, ...RELEASED},
   'an expired outcome': {handlers: {AwaitJoin: () => ({outcome: 'OUTCOME_EXPIRED'})}, ...RELEASED},
   'holding turned off': {options: {heldSessionsMax: 0}, steps: ['closed', 'returned']},
   'a COMMIT that may have taken effect': {errors: {COMMIT: {code: 'ECONNRESET'}},
     steps: ['COMMIT', 'closed', 'returned'], warning: /could not finish its branch in a/},
   'a branch that its agent has committed': {errors: MISSING, handlers: {Get: endedAs('COMMITTED')},
     steps: ['COMMIT', 'closed', 'returned']},
-  'a branch that was rolled back by hand': {errors: MISSING, handlers: {Get: endedAs('HAZARD')},
+  'a branch that was rolled back manually': {errors: MISSING, handlers: {Get: endedAs('HAZARD')},
     steps: ['COMMIT', 'closed', 'returned'], warning: /heuristic|outside Assent/},
 })) {
   test(`a held join: ${name}`, async (t) => {

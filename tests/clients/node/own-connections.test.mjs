@@ -1,4 +1,4 @@
-// Transactions on connections of the application's own: what is run on them, and when they are given back.
+// Transactions on the application's connections: the statements that run on them, and when they are released.
 import assert from 'node:assert/strict';
 import {EventEmitter, once} from 'node:events';
 import {after, test} from 'node:test';
@@ -34,7 +34,7 @@ async function house(handlers = {}) {
   return {client, leader, worker};
 }
 
-/** Notes what is run on it, and fails at those statements. */
+/** A connection that records its statements, and fails those in `fails`. */
 function connection(...fails) {
   const ran = [];
   return {
@@ -83,7 +83,7 @@ test('the deprecated protocol parallel is requested as two-phase commit', async 
   assert.equal(leader.calls[0][1].protocol ?? 'PROTOCOL_UNSPECIFIED', 'PROTOCOL_UNSPECIFIED');
 });
 
-test('gives the work up when the function throws', async () => {
+test('rolls the branches back when the function throws', async () => {
   const {client, leader} = await house();
   const connections = {pg: connection(), my: connection()};
   await assert.rejects(client.transaction({connections}, () => { throw new Error('mine'); }), /mine/);
@@ -92,7 +92,7 @@ test('gives the work up when the function throws', async () => {
   assert.deepEqual(leader.names(), ['Begin', 'Rollback']);
 });
 
-test('a failed PREPARE is never committed, and what is prepared waits for the outcome', async () => {
+test('a failed PREPARE is never committed, and prepared branches wait for the outcome', async () => {
   const {client, leader} = await house();
   const connections = {pg: connection('PREPARE'), my: connection()};
   await assert.rejects(client.transaction({connections}, () => 0), (error) => {
@@ -114,7 +114,7 @@ test('an unknown outcome ends nothing: a connection to which the branch is tied 
   assert.deepEqual(connections.my.ran, ['START', 'END', 'PREPARE', 'closed']);
 });
 
-test('by hand, a commit can be asked again and then ends the branches', async () => {
+test('a manual commit can be retried, and then finishes the branches', async () => {
   let known = false;
   const {client} = await house({Commit: () => {
     if (!known) throw refusal('UNAVAILABLE', 'connection lost');
@@ -140,7 +140,7 @@ test('with an older leader, a join prepares and leaves the end to the agent', as
   assert.deepEqual(leader.names(), ['StartJoin', 'AddBranch', 'FinishJoin']);
 });
 
-// As mysql2's and pg's pools look from outside.
+// Fakes with the interfaces of the pools of mysql2 and pg.
 function pools(log) {
   const lent = (name, query) => Object.assign(new EventEmitter(), {
     query, release: (broken) => { log.push(`${name} ${broken ? 'dropped' : 'released'}`); },
@@ -151,11 +151,11 @@ function pools(log) {
   return {pg: {totalCount: 0, connect: async () => pg}, my: {getConnection: async () => my}};
 }
 
-test('pools get their connections back, and lose those on which a branch may live', async () => {
+test('connections return to their pools, unless they may still hold a branch', async () => {
   const {client} = await house();
   const log = [];
   await client.transaction({connections: pools(log)}, (tx) => {
-    // A connection that breaks while nothing runs on it must not end the process.
+    // The loss of an idle connection must not end the process.
     tx.connections.pg.emit('error', new Error('gone'));
   });
   assert.deepEqual(log.sort(), ['my released', 'pg released']);
@@ -165,7 +165,7 @@ test('pools get their connections back, and lose those on which a branch may liv
   assert.deepEqual(log.sort(), ['my destroyed', 'my released', 'pg released']);
 });
 
-test('what is no connection is refused before anything begins', async () => {
+test('an invalid connection is refused before Begin', async () => {
   const {client, leader} = await house();
   const refused = (options, message) => assert.rejects(client.transaction(options, () => 0), message);
   await refused({connections: {pg: 'postgresql://x'}}, /not from pg or mysql2/);
@@ -173,7 +173,7 @@ test('what is no connection is refused before anything begins', async () => {
   assert.deepEqual(leader.calls, []);
 });
 
-test('attempts: begins anew after a deadlock that the driver tells, never once commit was sent', async () => {
+test('attempts: retries after a deadlock that the driver reports, but never after Commit', async () => {
   const {client, leader} = await house();
   const deadlock = Object.assign(new Error('Deadlock found'), {errno: 1213, sqlState: '40001'});
   let runs = 0;
@@ -189,7 +189,7 @@ test('attempts: begins anew after a deadlock that the driver tells, never once c
   assert.equal(runs, 1);
 });
 
-test('attempts: asks a pool again that could not connect', async () => {
+test('attempts: retries a pool that could not connect', async () => {
   const {client} = await house();
   const log = [];
   const {my} = pools(log);

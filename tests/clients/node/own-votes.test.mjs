@@ -17,12 +17,12 @@ const fail = () => { throw new Error('failed'); };
 
 /**
  * A session that an agent has verified, in a database that needs positions. `script` overrides the value of a
- * statement; `script.position = ''` omits that step. `run` returns what one transaction has sent.
+ * statement; `script.position = ''` omits that step. `run` returns the data that one transaction has sent.
  * @type {(t: any, kind: string, driver?: object) => Promise<any>}
  */
 async function verifiedSession(t, kind, driver = {connection: new EventEmitter()}) {
   const now = performance.now();
-  t.mock.method(performance, 'now', () => now);  // What was begun ahead does not expire.
+  t.mock.method(performance, 'now', () => now);  // Transactions begun ahead do not expire.
   const script = {cluster: 'c', position: 'POSITION'};
   const [trips, registered] = [[], new Map()];
   let mark;

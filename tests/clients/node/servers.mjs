@@ -1,5 +1,5 @@
-// Coordinators and agents for unit tests: gRPC servers in this process that answer as a test says. They
-// speak protobuf by its own library, and so check the package's codec on the way.
+// Coordinators and agents for unit tests: scripted gRPC servers in this process. They use the protobuf library, and so
+// also check the package's codec.
 import {once} from 'node:events';
 import {createRequire} from 'node:module';
 import net from 'node:net';
@@ -29,16 +29,16 @@ export function refusal(code, message, detail) {
   return Object.assign(new Error(message), {code: grpc.status[code], details: message, metadata});
 }
 
-/** The same as older servers send it: the ErrorDetail stands bare. */
+/** The same error in the format of older servers: the ErrorDetail is not wrapped in a Status. */
 export function bareRefusal(code, message, detail) {
   const error = refusal(code, message);
   error.metadata.set('grpc-status-details-bin', Buffer.from(definition['assent.v1.ErrorDetail'].serialize(detail)));
   return error;
 }
 
-/** Serves `handlers` ({Begin: (request, call) => reply}) until `close`; `calls` has what was asked: [name, request]. A
- * handler that throws refuses, one that answers a list streams it, and one that answers none keeps the call. Without a
- * handler of its own, Attend is refused as older coordinators do, and leaves no trace. */
+/** Serves `handlers` ({Begin: (request, call) => reply}) until `close`; `calls` records each [name, request]. A handler
+ * fails the call if it throws, streams if it returns a list, and leaves the call open if it returns nothing. Without a
+ * handler, Attend is refused as by older coordinators, and is not recorded. */
 export async function serve(handlers) {
   const server = new grpc.Server();
   const calls = [];
@@ -81,7 +81,7 @@ export async function unreachable() {
   return {endpoint: `127.0.0.1:${holder.localPort}`, close: () => { holder.destroy(); server.close(); }};
 }
 
-/** What a coordinator answers if all goes well; a test replaces what it is about. */
+/** A coordinator whose calls all succeed. A test overrides the handlers that it needs. */
 export const coordinator = (handlers = {}) => serve({
   Begin: () => ({gtrid: 'g1', remainingMs: 60_000}),
   Commit: () => ({outcome: 'OUTCOME_COMMITTED', applied: true}),

@@ -1,4 +1,4 @@
-// What the client sends for own votes, Begin ahead and one-phase commit, for each answer of coordinator and database.
+// The client's requests for own votes, Begin ahead and one-phase commit, for each reply of coordinator and database.
 import assert from 'node:assert/strict';
 import {test} from 'node:test';
 import {Client} from '../../../clients/node/dist/index.mjs';
@@ -65,8 +65,8 @@ const UNKNOWN = {name: 'UnknownOutcomeError'};
 for (const [name, answers, steps, error] of [
   ['granted', {}, GRANTED],
   ['declined', {WANTED: onePhase('DECLINED')}, ['Commit WANTED', ...TWO_PHASES]],
-  ['the check tells nothing', {CHECK: () => [{value: null}]}, TWO_PHASES],
-  ['the check tells another mark', {CHECK: () => [{value: 'other 7'}]}, TWO_PHASES],
+  ['the check returns NULL', {CHECK: () => [{value: null}]}, TWO_PHASES],
+  ['the check returns another mark', {CHECK: () => [{value: 'other 7'}]}, TWO_PHASES],
   ['the check fails', {CHECK: failsWith('25P02')}, GIVEN_UP, FINAL],
   ['aborted before the grant', {WANTED: () => ABORTED}, ['Commit WANTED', 'ROLLBACK'], RETRY],
   ['WANTED gets no answer', {WANTED: down}, ['Commit WANTED', ...GIVEN_UP], RETRY],

@@ -16,7 +16,7 @@ const sqlOf = (gtrid) => [`BEGIN ${gtrid}$&\x01`, `PREPARE ${gtrid} ${gtrid}`, `
 /** `script.branch` replaces fields of each registered branch. */
 async function house(t) {
   const now = performance.now();
-  t.mock.method(performance, 'now', () => now);  // What was begun ahead does not expire.
+  t.mock.method(performance, 'now', () => now);  // Transactions begun ahead do not expire.
   const [script, log, sent] = [{}, [], []];
   let count = 0;
   const register = (gtrid, {resource, appHeld: {templates, knownTemplates}}) => {

@@ -1,4 +1,4 @@
-// What a transaction sends, repeats and never sends, and what its caller is told.
+// The calls that a transaction sends, retries and never sends, and the results that its caller receives.
 import assert from 'node:assert/strict';
 import {after, test} from 'node:test';
 import {AbortedError, AssentError, Client, StatementError, UnknownOutcomeError}
@@ -18,7 +18,7 @@ async function house({nodes = [{}], agents = {}, ...options} = {}) {
   return {client, worker, leader: leaders[0], leaders};
 }
 
-test('commits what the function did, and answers what it answered', async () => {
+test('commits the work of the function, and returns its result', async () => {
   const {client, leader, worker} = await house();
   const answer = await client.transaction({label: 'order'}, async (tx) => {
     const {rowsAffected} = await tx.execute('pg', 'UPDATE a SET b = $1', [7]);
@@ -28,7 +28,7 @@ test('commits what the function did, and answers what it answered', async () => 
   assert.equal(answer, 1);
   assert.deepEqual(leader.names(), ['Begin', 'Commit']);
   assert.equal(leader.calls[0][1].label, 'order');
-  // The first statement travels with Open, which counts as the first call.
+  // The first statement is sent with Open, which counts as the first call.
   assert.deepEqual(worker.names(), ['Open', 'Execute']);
   assert.equal(worker.calls[0][1].statements[0].parameters[0].integer, '7');
   assert.equal(worker.calls[1][1].seq, '2');
@@ -76,7 +76,7 @@ test('a snapshot ignores its outcome, and is not begun ahead', async () => {
   }
 });
 
-test('takes the trace of its caller, and hands on its own', async () => {
+test('takes the trace context of its caller, and propagates its own', async () => {
   const [caller, ours] = [1, 2].map((span) => `00-4bf92f3577b34da6a3ce929d0e0e4736-000000000000000${span}-01`);
   const came = [];
   const {client} = await house({nodes: [{Begin: (request, call) => {
@@ -103,7 +103,7 @@ test('rolls back when the function throws, and throws the same error', async () 
   assert.deepEqual(leader.names(), ['Begin', 'Rollback']);
 });
 
-test('leaves an agent that hangs soon after the deadline', {timeout: HANG_TIMEOUT_MS}, async () => {
+test('abandons a hung agent soon after the deadline', {timeout: HANG_TIMEOUT_MS}, async () => {
   let callTimeoutMs = 0;  // As the agent receives it; a delay can only reduce it.
   const Open = (request, call) => {
     callTimeoutMs = call.getDeadline() - Date.now();
@@ -118,7 +118,7 @@ test('leaves an agent that hangs soon after the deadline', {timeout: HANG_TIMEOU
 const failed = {results: [{error: {
   cause: 'BRANCH_CAUSE_DEADLOCK', databaseCode: '1213/40001', message: 'Deadlock found', branchDoomed: true}}]};
 
-test('a failed statement aborts, and says why', async () => {
+test('a failed statement aborts, and reports the cause', async () => {
   const {client, leader} = await house({agents: {Open: () => ({gid: 'x', ...failed})}});
   await assert.rejects(client.transaction((tx) => tx.execute('my', 'UPDATE a SET b = 1')), (error) => {
     assert(error instanceof AbortedError && error.cause instanceof StatementError);
@@ -152,7 +152,7 @@ test('keepOnError: the statement alone is undone', async () => {
   assert.deepEqual(leader.names(), ['Begin', 'Commit']);
 });
 
-test('attempts: begins anew after a deadlock, not after an error that stays', async () => {
+test('attempts: retries after a deadlock, but not after a permanent error', async () => {
   const answers = [failed, failed, {results: [{}]}];
   const {client, leader} = await house({agents: {Open: () => ({gid: 'x', ...answers.shift()})}});
   let runs = 0;
@@ -175,7 +175,7 @@ test('run retries transient errors until retryForMs has passed', async () => {
   await assert.rejects(client.run(() => { throw new Error(`run ${++runs}`); }), /run 1$/);
 });
 
-test('a lost answer of a statement is asked for again, with the same request', async () => {
+test('a statement whose reply is lost is retried with the same request', async () => {
   let lost = 2;
   const {client, worker} = await house({agents: {Execute: () => {
     if (lost-- > 0) throw refusal('UNAVAILABLE', 'connection lost');
@@ -190,7 +190,7 @@ test('a lost answer of a statement is asked for again, with the same request', a
   assert.deepEqual(executes[0], executes[2]);
 });
 
-test('a statement that stays unclear is never committed', async () => {
+test('a statement whose result stays unknown is never committed', async () => {
   const {client, leader} = await house({
     executeForMs: 50, agents: {Execute: () => { throw refusal('UNAVAILABLE', 'connection lost'); }}});
   await assert.rejects(client.transaction(async (tx) => {
@@ -200,7 +200,7 @@ test('a statement that stays unclear is never committed', async () => {
   assert.deepEqual(leader.names(), ['Begin', 'Rollback']);
 });
 
-test('follows the leader that a node names, and asks Commit again until the outcome is known', async () => {
+test('follows a leader hint, and retries Commit until the outcome is known', async () => {
   const answers = [() => { throw refusal('UNAVAILABLE', 'connection lost'); }, () => ({outcome: 'OUTCOME_UNKNOWN'}),
     () => ({outcome: 'OUTCOME_COMMITTED', applied: true})];
   const {leader} = await house({nodes: [{Commit: () => answers.shift()()}]});
@@ -224,7 +224,7 @@ test('the bare details of older servers name the leader, too', async () => {
   assert.ok(leader.names().includes('Commit'));
 });
 
-test('an outcome that nobody knows is told as that, and can be asked for', async () => {
+test('an unknown outcome is reported as unknown, and can be queried', async () => {
   let outcome = 'OUTCOME_UNKNOWN';
   const {client} = await house({commitForMs: 60, nodes: [{
     Commit: () => { throw refusal('DEADLINE_EXCEEDED', 'too late'); },
@@ -239,7 +239,7 @@ test('an outcome that nobody knows is told as that, and can be asked for', async
     {outcome: 'COMMITTED', applied: true, pending: [], heuristic: false, abort: undefined, why: undefined});
 });
 
-test('a refused statement stays the reason, whatever came of it at the coordinator', async () => {
+test('a failed statement remains the cause, regardless of the cause at the coordinator', async () => {
   const error = {cause: 'BRANCH_CAUSE_STATEMENT_FAILED', databaseCode: '23505', branchDoomed: true,
     message: 'statement of assent:g1:A.pg.000.0001 on pg: ERROR:  duplicate key (23505)'};
   const abort = {cause: 'ABORT_CAUSE_BRANCH_LOST', resource: 'pg', branchCause: error.cause};
@@ -264,7 +264,7 @@ test('a statement whose agent was never reached prevents the commit', async () =
   assert.deepEqual(leader.names(), ['Begin', 'Rollback']);
 });
 
-test('where no coordinator hears the rollback, nothing is kept all the same, since Commit was never sent', async () => {
+test('a rollback that reaches no coordinator still keeps nothing, because Commit was never sent', async () => {
   const {client, leader} = await house({
     agents: {Open: () => ({gid: 'x', ...failed})},
     nodes: [{Rollback: () => { throw refusal('UNIMPLEMENTED', 'gone'); }}]});
@@ -273,7 +273,7 @@ test('where no coordinator hears the rollback, nothing is kept all the same, sin
   assert(!leader.names().includes('Commit'));
 });
 
-test('an abort that the coordinator tells has its reason', async () => {
+test('an abort that the coordinator reports includes its reason', async () => {
   const abort = {
     cause: 'ABORT_CAUSE_BRANCH_VOTED_NO', resource: 'pg', branchCause: 'BRANCH_CAUSE_SERIALIZATION',
     databaseCode: '40001', message: 'could not serialize access'};
@@ -283,7 +283,7 @@ test('an abort that the coordinator tells has its reason', async () => {
     message: 'transaction g1 was aborted by pg: BRANCH_VOTED_NO SERIALIZATION: 40001: could not serialize access'});
 });
 
-test('who was rolled back to end a deadlock is told so, and may try again', async () => {
+test('a deadlock victim gets the cause, and may retry', async () => {
   const abort = {cause: 'ABORT_CAUSE_DEADLOCK', resource: 'pg', branchCause: 'BRANCH_CAUSE_DEADLOCK'};
   const {client, leader} = await house({nodes: [{Commit: () => ({outcome: 'OUTCOME_ABORTED', abort})}]});
   await assert.rejects(client.transaction(() => 0), {name: 'AbortedError', reason: 'DEADLOCK', retryable: true});
@@ -291,7 +291,7 @@ test('who was rolled back to end a deadlock is told so, and may try again', asyn
   assert.notEqual(String(begin.client), '0', 'only who names itself hears of it');
 });
 
-test('a client key: what was committed is not done again, what is alive is waited for', async () => {
+test('a client key: committed work is not repeated, and an active transaction is awaited', async () => {
   let begins = 0;
   const {client, leader} = await house({nodes: [{
     Begin: () => {
@@ -304,8 +304,8 @@ test('a client key: what was committed is not done again, what is alive is waite
   assert.deepEqual(leader.names(), ['Begin', 'Get', 'Begin']);
 });
 
-test('a signal ends the work and rolls back; after Commit was sent it makes nothing up', async () => {
-  // The time is up when the call has arrived, however long its way took.
+test('a signal cancels the work and rolls back; after Commit, the outcome is unknown', async () => {
+  // The timeout fires when the call arrives, regardless of its latency.
   let answer;
   const hangs = (controller) => () => {
     controller.abort(Object.assign(new Error('the time is up'), {name: 'TimeoutError'}));
@@ -326,14 +326,14 @@ test('a signal ends the work and rolls back; after Commit was sent it makes noth
   answer({outcome: 'OUTCOME_COMMITTED'});  // Closing the client waits for this commit.
 });
 
-test('work that nobody awaited is committed, too', async () => {
+test('work that was not awaited is committed too', async () => {
   const {client, leader, worker} = await house();
   await client.transaction((tx) => { for (let i = 0; i < 3; ++i) void tx.execute('pg', 'UPDATE a SET b = $1', [i]); });
   assert.deepEqual(worker.calls.map(([, {statements}]) => statements[0].parameters[0].integer), ['0', '1', '2']);
   assert.deepEqual(leader.names(), ['Begin', 'Commit']);
 });
 
-test('a vote that came with the last statement is handed in', async () => {
+test('a vote that came with the last statement is passed to Commit', async () => {
   const ticket = {gid: 'x', agentIncarnation: '18446744073709551615', evidence: 'xid 7', position: '0/1',
     readOnly: false};
   const {client, leader, worker} = await house({agents: {Open: () => ({gid: 'x', results: [{}], verdict: {ticket}})}});
@@ -342,7 +342,7 @@ test('a vote that came with the last statement is handed in', async () => {
   assert.deepEqual(leader.calls[1][1].tickets, [ticket]);
 });
 
-test('a stream gives rows as they come; what is left of it is read and dropped', async () => {
+test('a stream yields rows as they arrive; the remaining rows are read and discarded', async () => {
   const row = (integer) => ({values: [{integer}]});
   const {client, leader, worker} = await house({agents: {ExecuteStream: () => [
     {columns: [{name: 'id', type: 'int4'}], rows: [row(1), row(2)]}, {rows: [row(3)]}, {end: true}]}});
@@ -358,7 +358,7 @@ test('a stream gives rows as they come; what is left of it is read and dropped',
   assert.deepEqual(leader.names(), ['Begin', 'Commit']);
 });
 
-test('a joined transaction is left to who began it, or rolled back at once', async () => {
+test('a joined transaction is left to its owner, or rolled back at once', async () => {
   const {client, leader, worker} = await house();
   let context;
   await client.transaction(async (tx) => {

@@ -1,4 +1,4 @@
-// Values on their way into statements and out of results.
+// The conversion of statement parameters and result values.
 import assert from 'node:assert/strict';
 import {test} from 'node:test';
 import {decimal} from '../../../clients/node/dist/index.mjs';
@@ -6,7 +6,7 @@ import {toValues} from '../../../clients/node/dist/values/parameters.js';
 import {readResult} from '../../../clients/node/dist/values/rows.js';
 import {Begin, Execute} from '../../../clients/node/dist/generated/messages.js';
 
-process.env.TZ = 'Asia/Kolkata';  // +05:30, whatever machine this is.
+process.env.TZ = 'Asia/Kolkata';  // +05:30, regardless of the host's time zone.
 
 const one = (value, {postgres = true, dates = 'local'} = {}) => toValues([value], {postgres, dates})[0];
 
@@ -38,7 +38,7 @@ test('dates are written as each database reads them', () => {
   assert.deepEqual(one(date, {postgres: false, dates: 'utc'}), {text: '2024-02-29 20:00:00.123'});
 });
 
-test('what a database would not get as it is meant is refused', () => {
+test('parameters that a database would misinterpret are refused', () => {
   assert.throws(() => one(2 ** 53), /parameter 1 is 9007199254740992.*BigInt\('9007199254740992'\)/);
   assert.throws(() => one('half: \ud83d'), /lone surrogate/);
   assert.throws(() => one([1], {postgres: false}), /one \? for each element/);
@@ -53,7 +53,7 @@ function read(type, value, dates = 'local') {
   return rows[0].x;
 }
 
-test('results come as JavaScript has them, by the type of their column', () => {
+test('results are converted to JavaScript values by column type', () => {
   assert.equal(read('int4', {integer: 7}), 7);
   assert.equal(read('int8', {integer: 7}), 7n);
   assert.equal(read('BIGINT UNSIGNED', {text: '18446744073709551615'}), 18446744073709551615n);
@@ -66,7 +66,7 @@ test('results come as JavaScript has them, by the type of their column', () => {
   assert.deepEqual(read('oid 1007', {text: '[0:1]={7,8}'}), [7, 8]);
 });
 
-test('dates of results are Dates, and what no Date holds stays text', () => {
+test('dates in results are Dates, and unrepresentable ones stay text', () => {
   const at = (text) => new Date(text);
   assert.deepEqual(read('timestamptz', {text: '2024-05-06 12:00:00.123456+02'}), at('2024-05-06T10:00:00.123Z'));
   assert.deepEqual(read('timestamptz', {text: '1900-01-01 00:00:00-03:30:10'}), at('1900-01-01T03:30:10Z'));
@@ -83,7 +83,7 @@ test('a column may have any name', () => {
   assert.deepEqual(Object.entries(rows[0]), [['__proto__', 1]]);
 });
 
-test('the wire: numbers of every size, and fields that only a newer server knows', () => {
+test('wire format: numbers of every size, and unknown fields of a newer server', () => {
   const integers = [
     0, 127, 128, 2 ** 31, 2 ** 49, Number.MAX_SAFE_INTEGER, -1, -(2 ** 53 - 1), 2n ** 63n - 1n, -(2n ** 63n)];
   const statements = [{sql: 'é'.repeat(300), parameters: integers.map((integer) => ({integer}))}];

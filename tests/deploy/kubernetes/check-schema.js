@@ -1,7 +1,6 @@
-// Reads a JSON list of Kubernetes objects from standard input and says what is wrong with each, by
-// what Kubernetes publishes: its schema finds values of the wrong form and what is missing; the types
-// that were made from it find keys that do not exist, which the schema lets pass (as an API server
-// does, which drops them). Exit code 1: something is wrong, or an object's kind is not known.
+// Validates a JSON list of Kubernetes objects from standard input, and prints the errors of each. The published
+// Kubernetes schema finds malformed values and missing fields. The types generated from it find unknown keys, which the
+// schema accepts (as does an API server, which drops them). Exit code 1: an object is invalid, or its kind is unknown.
 //
 //   node check-schema.js FOLDER <objects.json     FOLDER: see tests/support/fetch-kubernetes-schema
 const fs = require('fs');

@@ -1,4 +1,5 @@
-// Habits of applications that use an ORM: timeouts, nested savepoints, streams, manual commits and lost connections.
+// Usage patterns of applications with an ORM: timeouts, nested savepoints, streams, manual commits and lost
+// connections.
 import assert from 'node:assert/strict';
 import {ABORTED, assertKept, client, fail, gate, ignore, observe, RESOURCES, test} from '../system/fixture.mjs';
 import * as models from './models.mjs';

@@ -124,7 +124,7 @@ for (const [version, express] of Object.entries({express4, express5})) {
     assert.equal(handler.mock.callCount(), 0);
   });
 
-  scenario('after a disconnect the handler counts whole with a key, and not at all without', async (service) => {
+  scenario('after a disconnect, all work of the handler is kept with a key, and none without', async (service) => {
     const {add, app, post} = service;
     let started;
     app.post('/', client.middleware(), (request, response, next) => add(1).then(async () => {

@@ -1,4 +1,4 @@
-// What publish promises in the scopes of each framework.
+// The guarantees of publish in the scopes of each framework.
 import assert from 'node:assert/strict';
 import {withoutServers} from '../scopes/fixture.mjs';
 import {open} from '../scopes/models.mjs';

@@ -1,4 +1,4 @@
-// The client that the programs here work with, by the addresses in the environment.
+// The client of the programs in this directory. It takes its addresses from the environment.
 import {readFileSync} from 'node:fs';
 import {Client} from 'assent';
 

@@ -3,6 +3,6 @@ import {client} from './client.mjs';
 
 globalThis.client = client;
 await import(process.argv[2]);
-// One that serves goes on; it has been told to listen by now.
+// An example that is a server keeps running; it has already called listen.
 if (process.env.PORT) setImmediate(() => { console.log('serving'); });
 else await client.close().then(() => process.exit());

@@ -1,4 +1,4 @@
-// Commits over mutual TLS; and says why it could not, where certificates are missing.
+// Commits over mutual TLS, then prints the error of a client without certificates.
 import {Client} from 'assent';
 import {client} from './client.mjs';
 

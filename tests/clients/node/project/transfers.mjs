@@ -1,6 +1,6 @@
-// Moves money from PostgreSQL to MariaDB, by several workers at once, until it is told to end (SIGTERM). Half of them
-// let the agents run their SQL, some of these in three phases; the others work on connections of their own. Prints what
-// each was told: "ID GTRID COMMITTED|ABORTED|UNKNOWN".
+// Transfers money from PostgreSQL to MariaDB with concurrent workers, until SIGTERM. Half of them use agent-held
+// branches, some with three-phase commit; the others use their own connections. Prints the reported outcome of each
+// transfer: "ID GTRID COMMITTED|ABORTED|UNKNOWN".
 import {setTimeout as sleep} from 'node:timers/promises';
 import {AbortedError, UnknownOutcomeError} from 'assent';
 import mysql from 'mysql2/promise';
@@ -12,7 +12,7 @@ const connections = {
   bank_pg: new pg.Pool({connectionString: process.env.POSTGRESQL_URL}),
   bank_my: mysql.createPool(process.env.MARIADB_URL),
 };
-connections.bank_pg.on('error', () => {});  // Of connections that are lost in the pool.
+connections.bank_pg.on('error', () => {});  // Ignores the loss of idle connections.
 
 let going = true;
 process.on('SIGTERM', () => { going = false; });
@@ -47,7 +47,7 @@ async function work(worker) {
       }
       console.error(id, error.message);
       if (error instanceof AbortedError) return 'ABORTED';
-      // Of Begin, or of a driver: it was rolled back.
+      // An error of Begin or of a driver: the transfer was rolled back.
       await sleep(20);
       return 'ABORTED';
     });

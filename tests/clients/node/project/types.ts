@@ -1,4 +1,4 @@
-// Compiled by the tests, never run: what the types promise to programs in TypeScript.
+// Compiled by the tests, never run: checks the package's types in a TypeScript program.
 import mysqlCallbacks from 'mysql2';
 import mysql from 'mysql2/promise';
 import pg from 'pg';
@@ -15,7 +15,7 @@ export async function main(): Promise<void> {
   });
   // With a key it may have been committed before.
   const once: number | undefined = await client.transaction({clientKey: 'k'}, () => 7);
-  // @ts-expect-error: undefined is no value for a column.
+  // @ts-expect-error: undefined is not a valid parameter.
   await client.transaction((tx) => tx.execute('orders', 'SELECT ...', [undefined]));
   const statements = [{resource: 'orders', sql: 'SELECT ...', parameters: [1], expect: 1}];
   const [read] = await client.batch<{id: number}>(statements, {isolation: 'SERIALIZABLE'});
@@ -37,7 +37,7 @@ export async function main(): Promise<void> {
     const lent: [pg.PoolClient, mysql.PoolConnection, mysqlCallbacks.PoolConnection, pg.Client] = [a, b, c, d];
     await a.query('UPDATE ...', [1]);
     await b.execute('UPDATE ...', [1]);
-    // @ts-expect-error: only those that were given are there.
+    // @ts-expect-error: only the connections that were passed exist.
     console.log(lent, tx.connections.other);
   });
 

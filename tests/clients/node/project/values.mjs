@@ -1,4 +1,4 @@
-// What is written through the package reads the same through pg and mysql2, and the other way round.
+// Values written through the package read the same through pg and mysql2, and vice versa.
 import assert from 'node:assert/strict';
 import mysql from 'mysql2/promise';
 import pg from 'pg';
@@ -32,7 +32,7 @@ await client.transaction(async (tx) => {
     const values = parameters.map(placeholders[resource]).join();
     await tx.execute(resource, `INSERT INTO kinds VALUES (${values})`, parameters);
     ({rows: [rows[resource]]} = await tx.execute(resource, 'SELECT * FROM kinds'));
-    // Ten times a cent is ten cents, whoever computes.
+    // Adding 0.01 ten times gives exactly 0.10 in each database.
     const place = placeholders[resource](0, 0);
     for (let i = 0; i < 10; ++i) await tx.execute(resource, `UPDATE kinds SET exact = exact + ${place}`, [0.01]);
     const found = await tx.execute(resource, `SELECT id FROM kinds WHERE large = ${place}`, [parameters[1]]);
@@ -48,7 +48,7 @@ assert.equal(theirs.exact, '12345678901234567890.22345678901234567890');
 assert.deepEqual([theirs.zoned, theirs.plain, theirs.raw, theirs.words], [date, date, bytes, text]);
 
 const [[others]] = await mariadb.query('SELECT * FROM kinds');
-// To MariaDB, JSON is text; mysql2 alone reads it.
+// MariaDB stores JSON as text; only mysql2 parses it.
 assert.deepEqual(rows.bank_my,
   {...others, large: 2n ** 64n - 1n, exact: '0.12345678901234567890', tree: JSON.stringify(others.tree)});
 assert.equal(others.exact, '0.22345678901234567890');

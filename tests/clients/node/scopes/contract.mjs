@@ -1,4 +1,4 @@
-// What client.scope guarantees for every kind of source.
+// The guarantees of client.scope for every kind of source.
 import assert from 'node:assert/strict';
 import {AsyncResource} from 'node:async_hooks';
 import {ABORTED, assertKept, client, Client, fail, gate, HANG_TIMEOUT_MS, ignore, MARIADB_URL, observe, OPTIONS,

@@ -139,7 +139,7 @@ test("differential: it finds that an older release runs Prisma's calls in anothe
     const actual = await play(program, ['bank_pg'], attached);
     const ends = ({requests}) => requests.map(({end}) => end);
     if (isDeepStrictEqual(ends(actual), ends(expected)) && !isDeepStrictEqual(actual.rows, expected.rows)) {
-      for (const request of program) {  // Each is right by itself.
+      for (const request of program) {  // Each request is correct when it runs alone.
         assert.deepEqual(await play([request], ['bank_pg'], attached), await playPlainly([request], 'bank_pg', plain));
       }
       return t.diagnostic(`seed ${seed}: the same responses, but other rows`);

@@ -123,7 +123,7 @@ test('nested: hooks wait for the outermost commit, and those of a failed scope n
 });
 
 for (const testMode of [false, true]) {
-  test(`nested${testMode ? ', test mode' : ''}: what it cannot honor is refused before it writes`, async (t) => {
+  test(`nested${testMode ? ', test mode' : ''}: unsupported options are refused before it writes`, async (t) => {
     t.mock.method(process, 'emitWarning', ignore);
     const by = testMode ? await withoutServers(t, {testMode}) : client;
     const [{put}, another] = [await onPool(t, 'bank_pg', by), await onPool(t, 'bank_pg', by)];

@@ -1,4 +1,4 @@
-// What a called service and its caller postpone or overlap: savepoints, FinishJoin, and the seal.
+// The steps that a called service and its caller postpone or overlap: savepoints, FinishJoin, and the seal.
 import assert from 'node:assert/strict';
 import {Channel} from '../../../../clients/node/dist/transport/channel.js';
 import {refusal} from '../servers.mjs';

@@ -1,4 +1,4 @@
-// What a parking does for each framework.
+// The behavior of a parking with each framework.
 import assert from 'node:assert/strict';
 import express from 'express';
 import {acknowledge, assertKept, currentTransaction, fail, ignore, observe, outside, test, waitUntil}

@@ -55,7 +55,7 @@ for (const first of RESOURCES) {
     await assertKept(second, [1, 2, 3, 4]);
   });
 
-  test(`scope, ${first}: what ends or outlasts the transaction keeps nothing`, async (t) => {
+  test(`scope, ${first}: work that ends or outlasts the transaction keeps nothing`, async (t) => {
     const pools = await openPools(t);
     const alone = await withoutServers(t);
     const mistakes = [
@@ -226,7 +226,7 @@ test('scope: mistakes are refused with their remedy', async (t) => {
   await assert.rejects(client.transaction(() => client.scope(pools, fail)), /would commit independently/);
 });
 
-test('the test mode needs no servers, says that it is not atomic, and nests in a test transaction', async (t) => {
+test('the test mode needs no servers, warns that it is not atomic, and nests in a test transaction', async (t) => {
   const warnings = t.mock.method(process, 'emitWarning', ignore).mock;
   const testing = await withoutServers(t, {testMode: true});
   assert.match(warnings.calls[0].arguments[0], /not atomic/);

@@ -25,7 +25,7 @@ async function transfers(t, first) {
 /** The scope may end with the error of mysql2, whose oldest version does not mark it as fatal. */
 const isLoss = (error) => error.retryable ?? error.fatal ?? /connection is in closed state/.test(error.message);
 
-/** Resolves with both round trips once they are on their way. */
+/** Resolves with both round trips once they are in flight. */
 function holdBoth({mine, theirs}) {
   const trips = [gate(), gate()];
   mine.at('promote', trips[0].open);

@@ -1,4 +1,4 @@
-// What a caller with safeguards does with each kind of reply.
+// How a caller with safeguards handles each kind of reply.
 import assert from 'node:assert/strict';
 import {once} from 'node:events';
 import http from 'node:http';
@@ -121,7 +121,7 @@ test("a failed nested scope acknowledges its own calls, and not another task's",
   }), /status 404/);
 });
 
-test('a call by hand is collected once, also through an intercepted library', async (t) => {
+test('a manual call is collected once, also through an intercepted library', async (t) => {
   const {caller, faults, url} = await stockOf(t);
   const post = async (tx, id) => {
     const call = await tx.startCall('stock');

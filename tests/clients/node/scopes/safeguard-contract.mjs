@@ -1,4 +1,4 @@
-// What the option safeguards guarantees for every kind of source.
+// The guarantees of the option safeguards for every kind of source.
 import assert from 'node:assert/strict';
 import {assertKept, fail, ignore, outside, test} from '../system/fixture.mjs';
 import {guarded, otherThan, withoutServers} from './fixture.mjs';

@@ -1,4 +1,4 @@
-// Habits of applications that use pg and mysql2 directly: wrappers, reused objects, timeouts and pool clusters.
+// Usage patterns of applications that use pg and mysql2 directly: wrappers, reused objects, timeouts and pool clusters.
 import assert from 'node:assert/strict';
 import {once} from 'node:events';
 import {connect, createServer} from 'node:net';
@@ -196,7 +196,7 @@ test('a signal ends a PREPARE that is blocked by a deferred constraint', async (
   await assertKept('bank_pg', [1]);
 });
 
-/** A route to a database. After `freeze` it passes nothing on, not even the end of a connection. */
+/** A proxy to a database. After `freeze` it forwards nothing, not even the end of a connection. */
 async function routeTo(t, database) {
   const url = new URL(database);
   const {hostname, port} = url;

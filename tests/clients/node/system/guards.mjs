@@ -288,7 +288,7 @@ test('an escape through another driver is reported as a violation, and is not re
   await assertKept('bank_pg', [1, 2]);
 });
 
-test('the victim of a deadlock across databases is told why, and is retried', async (t) => {
+test('the victim of a deadlock across databases gets the cause, and is retried', async (t) => {
   const connections = {};
   for (const resource of RESOURCES) {
     connections[resource] = (await open(t, resource, true, 2)).db;

@@ -1,4 +1,4 @@
-// Session state: what a pool gets back, and settings that change the meaning of SQL text.
+// Session state: the state of connections that return to a pool, and settings that change the meaning of SQL text.
 import assert from 'node:assert/strict';
 import mysql from 'mysql2/promise';
 import pg from 'pg';

@@ -17,7 +17,7 @@ const on = (connections) => bySql((resource, sql) => connections[resource].query
 
 test('serializable: no write skew through agents', async () => {
   const run = (options) => async (claim) => {
-    for (let i = 0; i < 3; ++i) await client.run(ignore);  // What these begin ahead has another level.
+    for (let i = 0; i < 3; ++i) await client.run(ignore);  // These begin transactions ahead at another level.
     await client.run(options, (tx) => claim(bySql(tx.execute.bind(tx))));
   };
   assert.equal(await countClaims(run({})), 2);
@@ -131,7 +131,7 @@ test('snapshot: totals are exact beside transfers', async () => {
   await Promise.all([transfer(1), transfer(2), read()].map((task) => task.finally(() => { running = false; })));
 });
 
-test('snapshot: sees what was acknowledged, and nothing later', async () => {
+test('snapshot: sees acknowledged commits, and nothing later', async () => {
   const add = (id) => client.run({acknowledge: 'decided'},
     (tx) => Promise.all(RESOURCES.map((resource) => tx.execute(resource, insert(id)))));
   await add(1);

@@ -1,4 +1,4 @@
-// A join counts whole or not at all, on real servers.
+// A join commits completely or not at all, on real servers.
 import assert from 'node:assert/strict';
 import {spawn} from 'node:child_process';
 import {once} from 'node:events';

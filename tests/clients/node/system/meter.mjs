@@ -6,7 +6,7 @@ export const AGENT_VOTES = 'assent_link_messages_total{direction="out",kind="pre
 const NOTHING = {calls: [], pg: [], my: [], agentVotes: 0, decisions: 0};
 const COUNTERS = [AGENT_VOTES, 'assent_log_proposals_total{kind="decision"', 'assent_log_forced_writes_total'];
 
-/** Stops the client's clock, so that nothing that it has learned or begun ahead expires.
+/** Stops the client's clock, so that its cached state and the transactions begun ahead do not expire.
  * @type {(t: any, deployment: any, relays: any[]) => (transaction: () => unknown, expected: object) => any} */
 export function meter(t, {metric, endpoints}, relays) {
   const now = performance.now();

@@ -1,4 +1,4 @@
-// A route to a database that names each round trip, and can interfere with one.
+// A proxy to a database that names each round trip, and can inject a fault into one.
 import {once} from 'node:events';
 import {connect, createServer} from 'node:net';
 import pg from 'pg';
