@@ -4,27 +4,27 @@ import { History, duration, parse, perSecond, spanMs } from './figures.js';
 import { byId, fillFacts, fillList, fillTable, say } from './tables.js';
 
 const everyMs = 1000;
-// The coordinator itself waits less long for the leader.
+// Longer than the coordinator's own timeout for the leader.
 const patienceMs = 1500;
 // The history is larger, and is requested only once.
 const historyTimeoutMs = 20000;
-// A branch that was told to commit so long ago is in doubt, and not just on its way.
+// A branch whose COMMIT has been pending for this long is shown as in doubt.
 const inDoubtUs = 300000;
-// Over which time a number is an average.
+// The averaging window, in milliseconds.
 const lately = 5000;
 const phaseSpan = 30000;
 
 const history = new History();
-/** When each agent was there last, by its id. */
+/** When each agent was last seen, by its id. */
 const agentsSeen = new Map();
 let leaderPage = '';
 let wake = () => {};
 
-// ---- Small things -----------------------------------------------------------------------------
+// ---- Helpers ----------------------------------------------------------------------------------
 
 const time = (date) => date.toLocaleTimeString();
 const words = (text) => text.toLowerCase().replaceAll('_', ' ');
-/** All of a leader begin alike. */
+/** All gtrids of one leader share a prefix. */
 function linkTo(gtrid) {
   const tail = gtrid.lastIndexOf('.') + 1;
   const href = `#gtrid=${encodeURIComponent(gtrid)}`;
@@ -51,7 +51,7 @@ const isInDoubt = (transaction) =>
   transaction.state === 'HEURISTIC' ||
   (waitsFor(transaction) !== '' && (transaction.timing ? transaction.timing.apply_us : 0) >= inDoubtUs);
 
-// ---- What is wrong ----------------------------------------------------------------------------
+// ---- Health -----------------------------------------------------------------------------------
 
 function noteAgents(status) {
   const now = new Date();
@@ -296,7 +296,7 @@ function showOne(seen) {
       })),
     );
   }
-  // Whoever has chosen it by keyboard goes on from here.
+  // Moves the focus, so that keyboard navigation continues from here.
   if (shownGtrid !== gtrid) byId('one').focus();
   shownGtrid = gtrid;
 }
@@ -418,7 +418,7 @@ async function ask(path, timeoutMs = patienceMs) {
   }
 }
 
-/** Until the next second, or until somebody wants something. */
+/** Waits for `ms`, or until `wake` is called. */
 const pause = (ms) =>
   new Promise((resolve) => {
     const timer = setTimeout(resolve, ms);
@@ -445,10 +445,10 @@ async function run() {
       if (seen && seen.health) show(seen);
       else showSilence();
     } catch (error) {
-      reportError(error);  // A mistake of this page: the next second may do better.
+      reportError(error);  // A bug in this page: the next poll may succeed.
     }
     await pause(Math.max(everyMs - (performance.now() - begun), 0));
-    // Nobody looks: nothing is asked.
+    // Do not poll while the page is hidden.
     while (document.hidden) await pause(60000);
   }
 }

@@ -1,5 +1,5 @@
-// SVG: the charts of the last two minutes, and the timeline of one transaction. Drawn as wide as
-// there is room, so that letters keep their size on a phone.
+// SVG: the charts of the last two minutes, and the timeline of one transaction. Drawn at the
+// available width, so that text keeps its size on a phone.
 import { duration } from './figures.js';
 
 const height = 150;
@@ -12,7 +12,7 @@ function element(name, attributes = {}, text = '') {
   return made;
 }
 
-/** An empty drawing in `place`; `label` is what a screen reader says. */
+/** Creates an empty drawing in `place`; `label` is the text for screen readers. */
 function begin(place, tall, label) {
   const width = Math.max(place.clientWidth, 240);
   const svg = element('svg', { width, height: tall, role: 'img', 'aria-label': label });
@@ -20,7 +20,7 @@ function begin(place, tall, label) {
   return { svg, width };
 }
 
-// 1, 2 or 5 with zeros: the next one above.
+// Rounds up to 1, 2 or 5 times a power of ten.
 function roundUp(value) {
   const power = 10 ** Math.floor(Math.log10(value || 1));
   return [1, 2, 5, 10].map((step) => step * power).find((step) => step >= value) || 1;
@@ -67,7 +67,7 @@ export function sayMoment(moment, branch) {
   }[moment.kind] || `${branch} ${moment.kind}`;
 }
 
-// A long time of work would leave no room for the commit, which is what people look at.
+// Compresses a long work phase, which would leave no room for the more important commit phase.
 function makeScale(timing, width) {
   const commit = timing.prepare_us + timing.decide_us + timing.apply_us;
   const whole = timing.work_us + commit || 1;
@@ -83,7 +83,7 @@ function makeScale(timing, width) {
 /**
  * Begin, work, each prepare and vote, the decision, each commit.
  * @param {HTMLElement} place
- * @param {Object} transaction as GET /v1/transactions/GTRID gives it
+ * @param {Object} transaction as GET /v1/transactions/GTRID returns it
  */
 export function drawTimeline(place, transaction) {
   const { timing, branches } = transaction;

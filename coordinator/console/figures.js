@@ -7,7 +7,7 @@
  * @typedef {{count: number, quantile: function(number): number}} Distribution in seconds
  */
 
-/** How far back the charts go, in milliseconds. */
+/** The time span of the charts, in milliseconds. */
 export const spanMs = 120000;
 
 /**
@@ -30,14 +30,14 @@ export function parse(text) {
 const fits = (series, labels) =>
   Object.entries(labels).every(([name, value]) => series.labels[name] === value);
 
-/** What was counted lately, and how fast it grew. */
+/** Recent samples of the metrics, and their rates. */
 export class History {
   constructor() {
     /** @type {Sample[]} */
     this.samples = [];
   }
 
-  /** Another node, or one that has started again, counts from 0. @param {Sample} sample */
+  /** The counters of another node, or of a restarted one, begin at 0. @param {Sample} sample */
   add(sample) {
     const last = this.samples[this.samples.length - 1];
     const continues = Boolean(last) && last.node === sample.node && total(sample) >= total(last);
@@ -54,14 +54,14 @@ export class History {
     return { first: this.samples[first], last };
   }
 
-  /** By how much a counter grew in one second. */
+  /** A counter's increase per second. */
   rate(name, labels, ms, end) {
     const { first, last } = this.ends(ms, end);
     if (!last || last.at === first.at) return 0;
     return ((sum(last, name, labels) - sum(first, name, labels)) * 1000) / (last.at - first.at);
   }
 
-  /** @returns {Distribution} of what a histogram has seen in the last `ms` */
+  /** @returns {Distribution} of a histogram's observations in the last `ms` */
   distribution(name, labels, ms, end) {
     const { first, last } = this.ends(ms, end);
     const before = first ? buckets(first, name, labels) : new Map();
@@ -82,7 +82,7 @@ export class History {
     return [...new Set(all)].sort();
   }
 
-  /** The value of a gauge or counter, summed over all series that fit. */
+  /** The value of a gauge or counter, summed over all matching series. */
   value(name, labels = {}) {
     const last = this.samples[this.samples.length - 1];
     return last ? sum(last, name, labels) : 0;
@@ -107,7 +107,7 @@ function buckets(sample, name, labels) {
   return new Map([...all].sort(([a], [b]) => a - b));
 }
 
-// As if what is in a bucket were spread evenly.
+// Assumes a uniform distribution within each bucket.
 function quantile(grown, rank) {
   let below = 0;
   let from = 0;
@@ -132,7 +132,7 @@ export function duration(ms) {
   return `${Math.floor(ms / 86400000)} days`;
 }
 
-/** @param {number} value of things in a second */
+/** @param {number} value a rate per second */
 export function perSecond(value) {
   return value >= 10 || value === 0 ? String(Math.round(value)) : value.toFixed(1);
 }

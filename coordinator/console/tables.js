@@ -3,7 +3,7 @@
 
 /**
  * @typedef {{text: string, href?: string, kind?: string, lead?: string}} Cell `kind` is a class of
- *   console.css; `lead` stands before the text where there is room
+ *   console.css; `lead` precedes the text if there is room
  * @typedef {{key: string, cells: (Cell|string|number)[]}} Row
  * @typedef {{title: string, kind?: string}} Column
  */
@@ -55,7 +55,7 @@ function keep(parent, keys, make) {
  * @param {string} id of the table
  * @param {Column[]} columns
  * @param {Row[]} rows
- * @param {string} empty what stands there without rows
+ * @param {string} empty the text to show if there are no rows
  */
 export function fillTable(id, columns, rows, empty) {
   const table = byId(id);
