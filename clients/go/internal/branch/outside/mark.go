@@ -13,7 +13,7 @@ import (
 
 // mark replaces the transaction in a context.
 type mark struct {
-	// ofRequest is set if the application has not asked for the mark. It then is suspended during a transaction that
+	// ofRequest is set if the application has not asked for the mark. It is then suspended during a transaction that
 	// was begun from it, where its use is more likely a mistake.
 	ofRequest    bool
 	transactions atomic.Int64

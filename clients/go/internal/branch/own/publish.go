@@ -9,7 +9,7 @@ import (
 	"assent.example/assent.git/clients/go/internal/values/message"
 )
 
-// A sql.Tx or an ORM does not reveal its Handle. A message therefore is passed in the context of a placeholder
+// A sql.Tx or an ORM does not reveal its Handle. A message is therefore passed in the context of a placeholder
 // statement, which the Handle replaces. On a connection without a Handle, the placeholder has no effect.
 const placeholder = "SELECT 1 /* assent_publish_message */"
 
