@@ -12,7 +12,7 @@ const time_js_1 = require("../values/time.js");
 const timers_js_1 = require("../values/timers.js");
 const route_js_1 = require("./direct/route.js");
 const grpc_credentials_js_1 = require("./grpc-credentials.js");
-const MESSAGE_BYTES_MAX = 16 << 20; // Results are at most 4 MiB, plus their framing.
+const MESSAGE_BYTES_MAX = 16 << 20; // A reply has at most 12 MiB of results, plus framing.
 const OPTIONS = {
     'grpc.max_receive_message_length': MESSAGE_BYTES_MAX,
     // This package does its own retries, because only it knows which are safe.

@@ -18,7 +18,7 @@ export interface CallOptions {
   readonly headers?: Map<string, string> | undefined;
 }
 
-const MESSAGE_BYTES_MAX = 16 << 20;  // Results are at most 4 MiB, plus their framing.
+const MESSAGE_BYTES_MAX = 16 << 20;  // A reply has at most 12 MiB of results, plus framing.
 const OPTIONS = {
   'grpc.max_receive_message_length': MESSAGE_BYTES_MAX,
   // This package does its own retries, because only it knows which are safe.
