@@ -1,6 +1,7 @@
 // The client's requests for own votes, Begin ahead and one-phase commit, for each reply of coordinator and database.
 import assert from 'node:assert/strict';
 import {test} from 'node:test';
+import {setTimeout as sleep} from 'node:timers/promises';
 import {Client} from '../../../clients/node/dist/index.mjs';
 import {coordinator, refusal} from './servers.mjs';
 import './timeouts.mjs';
@@ -16,7 +17,8 @@ const down = () => { throw refusal('UNAVAILABLE', 'connection lost'); };
 const failsWith = (code) => () => { throw Object.assign(new Error('failed'), {code}); };
 const wordOf = ({localCommit}) => localCommit.replace('LOCAL_COMMIT_', '');
 
-/** A client whose connection an agent has verified. `script` overrides answers, by SQL text or by `local_commit`. */
+/** A client whose connection an agent has verified. `script` overrides answers, by SQL text or by `local_commit`;
+ * `script.report` runs before the reply to ReportFinished. */
 async function house(t) {
   const [script, log] = [{}, []];
   let count = 0;
@@ -38,6 +40,10 @@ async function house(t) {
     },
     Rollback: (request) => log.push(`Rollback ${wordOf(request)}`) &&
       {...ABORTED, abort: {cause: 'ABORT_CAUSE_CLIENT_ROLLBACK'}},
+    ReportFinished: async (request) => {
+      await script.report?.(request);
+      return {};
+    },
   });
   const pg = {
     readyForQuery: true, getTransactionStatus: () => 'I', end: () => log.push('closed'),
@@ -138,3 +144,25 @@ test('a transaction that was begun ahead serves the same options, for 250 ms and
   await client.close();
   assert(leader.asked('ReportFinished').some(({unused}) => unused.length > 0));
 });
+
+for (const field of ['gids', 'unused']) {
+  test(`close waits for a report of ${field} that a timer has sent`, async (t) => {
+    let now = Math.ceil(performance.now());
+    t.mock.method(performance, 'now', () => now);
+    const {client, run, script} = await house(t);
+    const [arrived, reply] = [Promise.withResolvers(), Promise.withResolvers()];
+    script.report = (request) => {
+      if (request[field].length === 0) return undefined;
+      arrived.resolve();
+      return reply.promise;
+    };
+    await run();
+    now += 250;
+    await arrived.promise;
+    const closed = client.close().then(() => 'closed');
+    const first = await Promise.race([closed, sleep(200, 'waiting')]);
+    reply.resolve();
+    await closed;
+    assert.equal(first, 'waiting');
+  });
+}

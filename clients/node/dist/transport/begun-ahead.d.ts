@@ -24,5 +24,6 @@ export declare class BegunAhead {
     };
     noteCommit(name: string, sent: number): void;
     keep(name: string, begun: Begun): void;
+    /** Also waits for the discards that the timer has started. */
     discardAll(): Promise<void>;
 }

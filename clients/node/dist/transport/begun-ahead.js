@@ -11,6 +11,7 @@ class BegunAhead {
     discard;
     #kinds = new Map();
     #timer;
+    #discarding;
     constructor(coordinators, discard) {
         this.coordinators = coordinators;
         this.discard = discard;
@@ -28,6 +29,7 @@ class BegunAhead {
         this.#kind(name).waiting.push(begun);
         this.#sweepLater();
     }
+    /** Also waits for the discards that the timer has started. */
     async discardAll() { await this.#sweep(Infinity); }
     #usable({ since, disruptions }, now) {
         return now - since < KEPT_MS && disruptions === this.coordinators.disruptions;
@@ -58,7 +60,8 @@ class BegunAhead {
                 this.#sweepLater();
         }
         // If this fails, they end at their deadlines.
-        await this.discard(unused).catch(patch_js_1.ignore);
+        this.#discarding = Promise.allSettled([this.#discarding, this.discard(unused)]).then(patch_js_1.ignore);
+        await this.#discarding;
     }
 }
 exports.BegunAhead = BegunAhead;

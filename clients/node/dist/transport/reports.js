@@ -4,6 +4,7 @@ exports.Reports = exports.REPORT_FOR_MS = void 0;
 // Reports the branches that this process has committed. A report is sent with the next call to the coordinators, or
 // separately if none follows.
 const messages_js_1 = require("../generated/messages.js");
+const patch_js_1 = require("../values/patch.js");
 const time_js_1 = require("../values/time.js");
 const timers_js_1 = require("../values/timers.js");
 const coordinators_js_1 = require("./coordinators.js");
@@ -19,6 +20,8 @@ class Reports {
     field;
     #waiting = [];
     #timer;
+    /** The flushes that the timer has started. */
+    #flushing;
     #closed = false;
     /** By gid, oldest first. */
     #firstFailure = new Map();
@@ -33,7 +36,7 @@ class Reports {
             return;
         this.#timer = (0, timers_js_1.setTimeout)(() => {
             this.#timer = undefined;
-            this.flush().catch(() => undefined); // The client was closed.
+            this.#flushing = Promise.allSettled([this.#flushing, this.flush()]).then(patch_js_1.ignore);
         }, ALONE_AFTER_MS);
         // The timer must not keep the process alive.
         this.#timer.unref();
@@ -72,10 +75,10 @@ class Reports {
             this.#firstFailure.delete(gid);
         }
     }
-    close() {
+    async close() {
         (0, timers_js_1.clearTimeout)(this.#timer);
         this.#closed = true;
-        return this.flush();
+        await Promise.all([this.#flushing, this.flush()]);
     }
 }
 exports.Reports = Reports;

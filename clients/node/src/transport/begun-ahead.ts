@@ -26,6 +26,7 @@ interface Kind {
 export class BegunAhead {
   readonly #kinds = new Map<string, Kind>();
   #timer: NodeJS.Timeout | undefined;
+  #discarding: Promise<void> | undefined;
 
   constructor(readonly coordinators: {readonly disruptions: number},
     readonly discard: (unused: readonly Begun[]) => Promise<unknown>) {}
@@ -46,6 +47,7 @@ export class BegunAhead {
     this.#sweepLater();
   }
 
+  /** Also waits for the discards that the timer has started. */
   async discardAll(): Promise<void> { await this.#sweep(Infinity); }
 
   #usable({since, disruptions}: Begun, now: number): boolean {
@@ -75,6 +77,7 @@ export class BegunAhead {
       if (kind.waiting.length > 0) this.#sweepLater();
     }
     // If this fails, they end at their deadlines.
-    await this.discard(unused).catch(ignore);
+    this.#discarding = Promise.allSettled([this.#discarding, this.discard(unused)]).then(ignore);
+    await this.#discarding;
   }
 }

@@ -1,6 +1,7 @@
 // Reports the branches that this process has committed. A report is sent with the next call to the coordinators, or
 // separately if none follows.
 import {ReportFinished} from '../generated/messages.js';
+import {ignore} from '../values/patch.js';
 import {Deadline} from '../values/time.js';
 import {clearTimeout, performance, setTimeout} from '../values/timers.js';
 import {groupOf, type Coordinators} from './coordinators.js';
@@ -16,6 +17,8 @@ const WAITING_MAX = 16_384;  // Beyond it new ones are dropped.
 export class Reports {
   #waiting: string[] = [];
   #timer: NodeJS.Timeout | undefined;
+  /** The flushes that the timer has started. */
+  #flushing: Promise<void> | undefined;
   #closed = false;
   /** By gid, oldest first. */
   readonly #firstFailure = new Map<string, number>();
@@ -28,7 +31,7 @@ export class Reports {
     if (this.#waiting.length === 0 || this.#timer) return;
     this.#timer = setTimeout(() => {
       this.#timer = undefined;
-      this.flush().catch(() => undefined);  // The client was closed.
+      this.#flushing = Promise.allSettled([this.#flushing, this.flush()]).then(ignore);
     }, ALONE_AFTER_MS);
     // The timer must not keep the process alive.
     this.#timer.unref();
@@ -67,9 +70,9 @@ export class Reports {
     }
   }
 
-  close(): Promise<void> {
+  async close(): Promise<void> {
     clearTimeout(this.#timer);
     this.#closed = true;
-    return this.flush();
+    await Promise.all([this.#flushing, this.flush()]);
   }
 }

@@ -31,8 +31,7 @@ public final class Cluster implements AutoCloseable {
   public Cluster(ClientOptions options) {
     shared = new Shared(options, () -> !openUnits.isEmpty());
     heldJoins = new HeldJoins(shared, options.heldSessionsMax(), options.holdTimeout());
-    shared.background.every(Reports.INTERVAL,
-        () -> shared.reports.sendOlderThan(Reports.INTERVAL));
+    shared.background.every(Reports.INTERVAL, shared.reports::sendDue);
     shared.background.every(EXPIRY_INTERVAL, this::expireUnits);
     exitHook = new Thread(this::beforeExit, "assent-exit");
     Runtime.getRuntime().addShutdownHook(exitHook);

@@ -80,8 +80,13 @@ public final class Reports {
     }
   }
 
-  /** Sends everything, before the client closes. */
-  public void flush() {
+  /** The background task, which runs at each interval. */
+  public synchronized void sendDue() {
+    sendOlderThan(INTERVAL);
+  }
+
+  /** Waits for the background task and sends everything, before the client closes. */
+  public synchronized void flush() {
     coordinators.ahead().expireAll();
     sendOlderThan(Duration.ZERO);
   }
