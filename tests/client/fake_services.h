@@ -41,6 +41,7 @@ enum class Step {
   kStandby,     // UNAVAILABLE, DATABASE.
   kUnfit,       // FAILED_PRECONDITION, DATABASE.
   kNotActive,   // FAILED_PRECONDITION, NOT_ACTIVE.
+  kKeyInUse,    // ALREADY_EXISTS.
 };
 
 // The remaining steps for each verb, and the calls received. Thread-safe.
@@ -112,6 +113,8 @@ inline grpc::Status Refusal(Step step, const Script& script, grpc::ServerContext
     case Step::kNotActive:
       detail.set_reason(v1::REASON_NOT_ACTIVE);
       return rpc::ToGrpc(FailedPrecondition("the branch cannot be opened"), detail);
+    case Step::kKeyInUse:
+      return rpc::ToGrpc(AlreadyExists("the key is in use"), detail);
     case Step::kForeign:
       detail.set_reason(v1::REASON_FOREIGN_GTRID);
       return rpc::ToGrpc(FailedPrecondition("the gtrid is of another cluster"), detail);

@@ -36,6 +36,18 @@ TEST_F(JoinEndTest, NoWorkRunsBeforeTheJoinHasStarted) {
   EXPECT_EQ(fake_agent_.opened(), 0u);
 }
 
+TEST_F(JoinEndTest, WaitForAKeyDoesNotShortenTheLastCall) {
+  coordinator_.joins.Always("StartJoin", Step::kKeyInUse);
+  const milliseconds retry_for(1000);
+  const auto waited = TimeOn(*clock_, [&] {
+    EXPECT_EQ(JoinAndExecute({.key = "k", .retry_for = retry_for}).status.code(),
+              Code::kAlreadyExists);
+  });
+  EXPECT_GT(coordinator_.joins.Count("StartJoin"), 1u);
+  EXPECT_LE(waited, retry_for);
+  EXPECT_EQ(clock_->last_timeout(), retry_for);
+}
+
 TEST_F(JoinEndTest, UnconfirmedFinishIsAbortedOnlyIfRollbackIsConfirmed) {
   coordinator_.joins.Always("FinishJoin", Step::kLoseReply);
   coordinator_.script.Always("Rollback", Step::kRefuse);

@@ -119,8 +119,9 @@ Result<v1::StartJoinReply> JoinCalls::Start() {
   ClientClock& clock = coordinators_.clock();
   const MonotonicTime give_up_at = clock.Now() + retry_for_;
   for (Backoff backoff;;) {
+    // With only the rest of the wait for a key, the last call could time out and still register.
     const Failure failure = CallLeader(coordinators_, "StartJoin", &Coordinators::Stub::StartJoin,
-                                       start_, &reply, give_up_at);
+                                       start_, &reply, clock.Now() + retry_for_);
     if (failure.status.ok()) break;
     if (failure.status.code() == Code::kUnimplemented) {
       if (start_.has_parking()) return TooOldToPark();
