@@ -389,7 +389,8 @@ class Driver {
         {.key = command.value("key", ""),
          .label = command.value("label", ""),
          .fingerprint = command.value("fingerprint", ""),
-         .retry_for = patience_},
+         // `work_ms` limits the wait for a key, but may be too short for a call.
+         .retry_for = command.contains("key") ? patience_ : kPatience},
         [&](Transaction& transaction) -> Result<std::string> {
           for (const Json& own : command.at("own")) {
             EnlistOptions options;
