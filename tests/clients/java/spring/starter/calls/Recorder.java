@@ -30,6 +30,8 @@ final class Recorder {
 
   Recorder() {
     System.setProperty("sun.net.httpserver.nodelay", "true");
+    // By default it closes an idle connection after 30 s, possibly just as a pool reuses it.
+    System.setProperty("sun.net.httpserver.idleInterval", "3600");
     try {
       HttpServer server = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
       server.createContext("/", this::answer);
@@ -77,6 +79,9 @@ final class Recorder {
       exchange.getResponseBody().write(reply);
     } catch (InterruptedException e) {
       throw new IOException(e);
+    } catch (RuntimeException e) {
+      e.printStackTrace(); // The server only closes the connection.
+      throw e;
     }
   }
 }
