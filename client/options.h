@@ -152,7 +152,8 @@ struct JoinOptions {
   // Optional, at most 128 bytes: a digest of the request. A key that is reused with another
   // fingerprint is refused.
   std::string fingerprint;
-  // How long starting and finishing are retried, and how long to wait for a key that is in use.
+  // How long each call that starts or finishes the join is retried, and how long to wait for a key
+  // that is in use. The two add up if the leader fails during that wait.
   std::chrono::milliseconds retry_for{10'000};
   // The request's kCallMetadataKey, if it has one. The reply then needs JoinResult::receipt.
   std::string call_id = {};
