@@ -99,8 +99,8 @@ std::optional<Finding> ReplicaCheck::Run() {
   return Finding{.name = "prepared branches on " + address_,
                  .value = "not checked: " + sampled.message(),
                  .remedy =
-                     "check that the agent can log in to this replica, or remove it from "
-                     "the resource's configuration"};
+                     "check that this address leads to a replica and that the agent can log in "
+                     "there, or remove it from the resource's configuration"};
 }
 
 Status ReplicaCheck::Sample() {
@@ -120,6 +120,16 @@ Status ReplicaCheck::Sample() {
   auto read = ReadReplicaStatus(replica);
   if (!read.ok()) return read.status();
   auto& status = *read;
+  if (status["SLAVES_RUNNING"] == 0 && ConnectToPrimary().ok() &&
+      primary_.connection->facts().instance == replica.facts().instance) {
+    // It was promoted, so its lock waits are the applications'.
+    suspects_.clear();
+    applier_ = {};
+    blocked_samples_ = 0;
+    earlier_waits_ms_ = status["INNODB_ROW_LOCK_TIME"];
+    replica.MarkLost();  // The next connection may reach the new replica.
+    return Unavailable("this server is the primary");
+  }
   applier_.Observe({.instance = replica.facts().instance,
                     .applying = status["SLAVES_RUNNING"] > 0,
                     .receiving = status["RECEIVERS"] > 0,
@@ -137,13 +147,17 @@ Status ReplicaCheck::Sample() {
   return Ok();
 }
 
-Status ReplicaCheck::AskPrimary() {
+Status ReplicaCheck::ConnectToPrimary() {
   if (Status connected = primary_.Connect(); !connected.ok()) return connected;
+  Status writable = RequirePrimary(WhyNotPrimary(*primary_.connection));
+  // The next connection may reach the new primary.
+  if (!writable.ok()) primary_.connection->MarkLost();
+  return writable;
+}
+
+Status ReplicaCheck::AskPrimary() {
+  if (Status connected = ConnectToPrimary(); !connected.ok()) return connected;
   Connection& primary = *primary_.connection;
-  if (Status writable = RequirePrimary(WhyNotPrimary(primary)); !writable.ok()) {
-    primary.MarkLost();  // The next connection may reach the new primary.
-    return writable;
-  }
   const auto prepared = ListOwnXids(primary);
   if (!prepared.ok()) return prepared.status();
   std::vector<Suspect*> ended;

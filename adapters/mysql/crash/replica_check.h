@@ -39,6 +39,7 @@ class ReplicaCheck {
   };
 
   Status Sample();
+  Status ConnectToPrimary();
   Status AskPrimary();
   bool IsBlocked(const std::string& applied, std::map<std::string, uint64_t> status);
 
