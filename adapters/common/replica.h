@@ -32,6 +32,8 @@ ReplicaProblem ProblemOfPrimary(const WorkError& error);
 
 // The timeout for connecting to a replica, and for each position query.
 inline constexpr std::chrono::milliseconds kReplicaTimeout{2'000};
+// How long a session that monitors a server is kept. An address can move while its server runs.
+inline constexpr std::chrono::seconds kMonitorSessionMax{10};
 
 class Replica {
  public:
@@ -56,6 +58,8 @@ class Replica {
   // a failover the addresses may lead to other servers.
   virtual std::optional<ReplicaProblem> WhyNotReplica(const LogPosition& replayed,
                                                       const LogPosition& written) = 0;
+  // Closes both sessions.
+  virtual void Disconnect() = 0;
   // Whether a server at `replayed` has everything up to `written`. Queries no server.
   virtual bool Includes(const std::string& replayed, const std::string& written) const = 0;
 };

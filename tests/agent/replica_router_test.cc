@@ -97,6 +97,7 @@ class NotingReplica final : public adapters::Replica {
                                                         const adapters::LogPosition&) override {
     return std::nullopt;
   }
+  void Disconnect() override {}
   bool Includes(const std::string&, const std::string&) const override { return true; }
 
  private:

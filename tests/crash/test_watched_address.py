@@ -1,4 +1,5 @@
-"""After a switchover, the address in `watched_replicas` leads to the primary until it is moved."""
+"""The address of a replica moves to another server, while the first one keeps running."""
+import unittest
 import uuid
 from contextlib import closing
 
@@ -13,6 +14,8 @@ IS_PRIMARY = "not checked: this server is the primary"
 
 
 class WatchedAddress(Interruptions):
+    """After a switchover, the address leads to the primary until it is moved."""
+
     def setUp(self):
         self.relay = self.enterContext(closing(Relay()))
         self.address = f"{HOST}:{self.relay.port}"
@@ -31,3 +34,20 @@ class WatchedAddress(Interruptions):
                          f"XA END {xid}", f"XA PREPARE {xid}")
         self.site.wait_for_problem(f"{remedies.ONLY_ON_REPLICA} {self.address}: {xid}")
         self.assertNotIn(IS_PRIMARY, self.doctor())
+
+
+class ReadAddress(unittest.TestCase):
+    def check_that_the_new_server_is_measured(self, kind, reason):
+        relay = self.enterContext(closing(Relay()))
+        site = self.enterContext(
+            Site(kind, replica_key="", resource={"replicas": [f"{HOST}:{relay.port}"]}))
+        relay.lead_to(site.replica.port)
+        site.expect("the replica is in use", lambda: "replica_fresh" in site.agent.log.read_text())
+        relay.lead_to(site.database.port)
+        site.expect("the server is refused", lambda: reason in site.agent.log.read_text())
+
+    def test_postgresql(self):
+        self.check_that_the_new_server_is_measured("postgresql", "it is not a standby")
+
+    def test_mariadb(self):
+        self.check_that_the_new_server_is_measured("mariadb", "it is writable")

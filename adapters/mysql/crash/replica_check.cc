@@ -59,10 +59,12 @@ ReplicaCheck::ReplicaCheck(const ConnectOptions& primary, const ReplicaAddress& 
 }
 
 Status ReplicaCheck::Server::Connect() {
-  if (connection != nullptr && connection->Idle() != nullptr) return Ok();
+  const auto now = std::chrono::steady_clock::now();
+  if (connection != nullptr && connection->Idle() != nullptr && now < reconnect_at) return Ok();
   auto opened = Connection::Open(options, Purpose::kFinish);
   if (const auto* error = std::get_if<WorkError>(&opened)) return Unavailable(error->detail);
   connection = std::get<std::unique_ptr<Connection>>(std::move(opened));
+  reconnect_at = now + kMonitorSessionMax;
   return Ok();
 }
 
@@ -73,8 +75,7 @@ std::optional<Finding> ReplicaCheck::Run() {
     if (suspect.reported) xids.push_back(xid);
   }
   // If a branch's locks have stopped the replica, that branch is the more exact finding.
-  if (sampled.ok() && applier_.HasFailed() &&
-      (xids.empty() || blocked_samples_ < kBlockedSamplesMin)) {
+  if (stopped_ && (xids.empty() || blocked_samples_ < kBlockedSamplesMin)) {
     return Finding{
         .name = "replication stopped on " + address_,
         .value = "its SQL thread has ended, and no STOP REPLICA was seen",
@@ -104,6 +105,7 @@ std::optional<Finding> ReplicaCheck::Run() {
 }
 
 Status ReplicaCheck::Sample() {
+  stopped_ = false;
   if (Status connected = replica_.Connect(); !connected.ok()) return connected;
   Connection& replica = *replica_.connection;
   if (replica.facts().flavour != Flavour::kMariadb) return Ok();
@@ -120,14 +122,14 @@ Status ReplicaCheck::Sample() {
   auto read = ReadReplicaStatus(replica);
   if (!read.ok()) return read.status();
   auto& status = *read;
-  if (status["SLAVES_RUNNING"] == 0 && ConnectToPrimary().ok() &&
-      primary_.connection->facts().instance == replica.facts().instance) {
+  if (instance_ != replica.facts().instance) earlier_waits_ms_ = 0;
+  instance_ = replica.facts().instance;
+  if (status["SLAVES_RUNNING"] == 0 && IsPrimary(replica.facts())) {
     // It was promoted, so its lock waits are the applications'.
     suspects_.clear();
     applier_ = {};
     blocked_samples_ = 0;
     earlier_waits_ms_ = status["INNODB_ROW_LOCK_TIME"];
-    replica.MarkLost();  // The next connection may reach the new replica.
     return Unavailable("this server is the primary");
   }
   applier_.Observe({.instance = replica.facts().instance,
@@ -135,6 +137,7 @@ Status ReplicaCheck::Sample() {
                     .receiving = status["RECEIVERS"] > 0,
                     .starts = status["COM_START_SLAVE"] + status["COM_START_ALL_SLAVES"],
                     .stops = status["COM_STOP_SLAVE"] + status["COM_STOP_ALL_SLAVES"]});
+  stopped_ = applier_.HasFailed();
   const bool blocked = IsBlocked(*applied, std::move(status));
   if (suspects_.empty()) return Ok();
 
@@ -153,6 +156,13 @@ Status ReplicaCheck::ConnectToPrimary() {
   // The next connection may reach the new primary.
   if (!writable.ok()) primary_.connection->MarkLost();
   return writable;
+}
+
+// Cloned hosts that start in the same second have equal instances, but not equal server ids.
+bool ReplicaCheck::IsPrimary(const ServerFacts& server) {
+  if (!ConnectToPrimary().ok()) return false;
+  const ServerFacts& primary = primary_.connection->facts();
+  return server.instance == primary.instance && server.server_id == primary.server_id;
 }
 
 Status ReplicaCheck::AskPrimary() {
@@ -178,7 +188,7 @@ Status ReplicaCheck::AskPrimary() {
 // A replica that waits for the branch's locks never reaches the position that would be proof.
 bool ReplicaCheck::IsBlocked(const std::string& applied, std::map<std::string, uint64_t> status) {
   const uint64_t waits_ms = status["INNODB_ROW_LOCK_TIME"];
-  if (waits_ms < earlier_waits_ms_) earlier_waits_ms_ = 0;  // The replica has restarted.
+  if (waits_ms < earlier_waits_ms_) earlier_waits_ms_ = 0;  // The counter was reset.
   bool waits = status["INNODB_ROW_LOCK_CURRENT_WAITS"] > 0;
   if (status["SLAVES_RUNNING"] == 0) {
     // It may have stopped because a wait expired. The server's count can be slightly short.

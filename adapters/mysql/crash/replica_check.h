@@ -3,6 +3,7 @@
 // repair that: a rollback in its log would queue behind the changes that wait for those locks.
 #pragma once
 
+#include <chrono>
 #include <map>
 #include <memory>
 #include <optional>
@@ -28,6 +29,7 @@ class ReplicaCheck {
   struct Server {
     ConnectOptions options;
     std::unique_ptr<Connection> connection{};
+    std::chrono::steady_clock::time_point reconnect_at{};
 
     Status Connect();
   };
@@ -40,6 +42,7 @@ class ReplicaCheck {
 
   Status Sample();
   Status ConnectToPrimary();
+  bool IsPrimary(const ServerFacts& server);
   Status AskPrimary();
   bool IsBlocked(const std::string& applied, std::map<std::string, uint64_t> status);
 
@@ -49,6 +52,8 @@ class ReplicaCheck {
   std::set<std::string> listed_;             // The XIDs of the last sample.
   std::map<std::string, Suspect> suspects_;  // Those that the sample before it had too.
   ApplierWatch applier_;
+  bool stopped_ = false;  // The last sample found it stopped by an error.
+  std::string instance_;  // Of the server that was last sampled.
   std::string blocked_at_;
   int blocked_samples_ = 0;
   uint64_t earlier_waits_ms_ = 0;  // Innodb_row_lock_time when replication last ran freely.

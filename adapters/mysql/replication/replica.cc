@@ -139,8 +139,7 @@ class MysqlReplica final : public Replica {
                          written.history)) {
       return std::nullopt;
     }
-    primary_.Close();
-    replica_.Close();
+    Disconnect();
     constexpr size_t kShownMax = 200;
     return ReplicaProblem{
         .needs_operator = true,
@@ -148,6 +147,11 @@ class MysqlReplica final : public Replica {
                  replayed.position.substr(0, kShownMax) + "', the primary's are '" +
                  written.position.substr(0, kShownMax) + "'",
         .remedy = "make it a replica of the resource's primary, or remove it from `replicas`"};
+  }
+
+  void Disconnect() override {
+    primary_.Close();
+    replica_.Close();
   }
 
   bool Includes(const std::string& replayed, const std::string& written) const override {

@@ -157,10 +157,14 @@ class PostgresReplica final : public Replica {
     } else {
       return std::nullopt;
     }
-    primary_.Close();
-    standby_.Close();
+    Disconnect();
     return ReplicaProblem{
         .needs_operator = true, .found = std::move(found), .remedy = kMakeStandby};
+  }
+
+  void Disconnect() override {
+    primary_.Close();
+    standby_.Close();
   }
 
   bool Includes(const std::string& replayed, const std::string& written) const override {

@@ -102,7 +102,12 @@ void ReplicaSet::Watch(size_t index) {
   std::optional<std::string> told;  // The last logged remedy; empty if the replica is in use.
   RetryPause retry;
   Duration pause{};
+  MonotonicTime reconnect_at{};
   do {
+    if (const MonotonicTime now = std::chrono::steady_clock::now(); now >= reconnect_at) {
+      replicas_[index].adapter->Disconnect();
+      reconnect_at = now + adapters::kMonitorSessionMax;
+    }
     const std::optional<ReplicaProblem> problem = Look(index);
     const std::optional<ReplicaProblem> why = WhyNoWork(index);
     const std::string remedy = why.has_value() ? why->remedy : "";
