@@ -16,7 +16,7 @@ IS_PRIMARY = "not checked: this server is the primary"
 class WatchedAddress(Interruptions):
     """After a switchover, the address leads to the primary until it is moved."""
 
-    def setUp(self):
+    def setUp(self) -> None:
         self.relay = self.enterContext(closing(Relay()))
         self.address = f"{HOST}:{self.relay.port}"
         self.site = self.enterContext(
@@ -24,7 +24,7 @@ class WatchedAddress(Interruptions):
         super().setUp()
         self.relay.lead_to(self.primary.port)
 
-    def test_check_follows_the_address_to_the_replica(self):
+    def test_check_follows_the_address_to_the_replica(self) -> None:
         self.site.expect("doctor names the primary", lambda: IS_PRIMARY in self.doctor())
         self.assertEqual(self.site.problems(), [])
 
@@ -37,7 +37,7 @@ class WatchedAddress(Interruptions):
 
 
 class ReadAddress(unittest.TestCase):
-    def check_that_the_new_server_is_measured(self, kind, reason):
+    def check_that_the_new_server_is_measured(self, kind: str, reason: str) -> None:
         relay = self.enterContext(closing(Relay()))
         site = self.enterContext(
             Site(kind, replica_key="", resource={"replicas": [f"{HOST}:{relay.port}"]}))
@@ -46,8 +46,8 @@ class ReadAddress(unittest.TestCase):
         relay.lead_to(site.database.port)
         site.expect("the server is refused", lambda: reason in site.agent.log.read_text())
 
-    def test_postgresql(self):
+    def test_postgresql(self) -> None:
         self.check_that_the_new_server_is_measured("postgresql", "it is not a standby")
 
-    def test_mariadb(self):
+    def test_mariadb(self) -> None:
         self.check_that_the_new_server_is_measured("mariadb", "it is writable")
