@@ -272,14 +272,15 @@ TEST_F(PostgresScopeTest, SerializableTransactionRefusesAPromotedBranch) {
       HasSubstr("earlier reads were not tracked"));
 }
 
-TEST_F(PostgresScopeTest, MissingNamesTableFailsOnlyThePromotion) {
-  ASSERT_TRUE(House().mariadb().Execute("RENAME TABLE assent_names TO away").ok());
+// The agent would recreate a missing table at any moment, so this one lacks a column.
+TEST_F(PostgresScopeTest, UnusableNamesTableFailsOnlyThePromotion) {
+  ASSERT_TRUE(House().mariadb().Execute("ALTER TABLE assent_names RENAME COLUMN gid TO away").ok());
   Scope scope = Coordinators().BeginScope();
   ASSERT_TRUE(Insert(scope, Database::kMariadb).ok());
   EXPECT_THAT(Insert(scope, Database::kPostgres).status().message(), HasSubstr("assentctl doctor"));
   EXPECT_TRUE(scope.Commit().aborted());
   EXPECT_FALSE(Kept(Database::kMariadb));
-  ASSERT_TRUE(House().mariadb().Execute("RENAME TABLE away TO assent_names").ok());
+  ASSERT_TRUE(House().mariadb().Execute("ALTER TABLE assent_names RENAME COLUMN away TO gid").ok());
 }
 
 }  // namespace
