@@ -33,7 +33,7 @@ if(ASSENT_GRPC)
     list(TRANSFORM support PREPEND ${PROJECT_SOURCE_DIR}/tests/support/)
     assent_test(NAME client_pqxx7_test LABEL pqxx7 SOURCES db/pqxx_test.cc ${support}
       LIBS -Wl,${ASSENT_PQXX7_PREFIX}/lib/libpqxx.so,${ASSENT_PQXX7_PREFIX}/lib/libstdc++.so.6
-           assent_system_fixture assent::mysqlcppconn)
+           assent_system_fixture assent::mysqlcppconn PkgConfig::LIBMARIADB)
     target_include_directories(client_pqxx7_test SYSTEM PRIVATE ${ASSENT_PQXX7_PREFIX}/include)
     target_link_options(client_pqxx7_test PRIVATE LINKER:-rpath,${ASSENT_PQXX7_PREFIX}/lib)
   endif()
