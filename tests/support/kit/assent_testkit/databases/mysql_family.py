@@ -4,7 +4,7 @@ import socket
 from abc import abstractmethod
 from contextlib import closing
 from pathlib import Path
-from typing import Any, Dict, List, Sequence, Set
+from typing import Any, Callable, Dict, List, Sequence, Set
 
 import pymysql
 from assent_testkit.databases.server import TABLES, Server, copy_directory
@@ -120,15 +120,24 @@ class MysqlFamily(Server):
             return self._has_applied(status)
 
         self.run("STOP REPLICA IO_THREAD")
-        wait_until("the relay log is applied", applied)
+        self._replay_until("the relay log is applied", applied)
         self._become_primary()
 
     def demote(self) -> None:
         self.run("SET GLOBAL read_only = 1")
 
     def promote(self, old: Server) -> None:
-        wait_until("the replica has caught up", lambda: self.has_replayed(old))
+        self._replay_until("the replica has caught up", lambda: self.has_replayed(old))
         self._become_primary()
+
+    def _replay_until(self, what: str, done: Callable[[], bool]) -> None:
+        """Fails only if replication stalls, because the size of the backlog depends on the load."""
+        def replayed() -> Any:
+            return self.replica_status()[f"Exec_{self.source.title()}_Log_Pos"]
+
+        while not done():
+            before = replayed()
+            wait_until(what, lambda: replayed() != before or done())
 
     def _become_primary(self) -> None:
         self.run("STOP REPLICA", "RESET REPLICA ALL", "SET GLOBAL read_only = 0")
