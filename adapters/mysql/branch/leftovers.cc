@@ -79,18 +79,24 @@ std::optional<SqlError> Leftovers::Learn(Connection& connection) {
 void Leftovers::NoteStatement(const std::string& sql) {
   used_ = true;
   // A session remembers the last value that it took from each sequence (LASTVAL).
-  changed_unseen_ = changed_unseen_ || FirstWord(sql) == "CALL" || Mentions(sql, "nextval") ||
-                    Mentions(sql, "next value") || Mentions(sql, "setval");
+  changed_ = changed_ || FirstWord(sql) == "CALL" || Mentions(sql, "nextval") ||
+             Mentions(sql, "next value") || Mentions(sql, "setval");
+}
+
+std::optional<std::string> Leftovers::PauseTracking() {
+  if (query_.empty()) return std::nullopt;  // The session is reset after every branch.
+  used_ = paused_ = true;
+  return "SET SESSION session_track_state_change=OFF";
 }
 
 void Leftovers::AfterBranch(Connection& connection) {
   if (!used_) return;
+  changed_ = changed_ || connection.tracked().changed;
+  std::string sql = query_.empty() ? std::string(kReleaseLocksQuery) + kOneRow : query_;
   // A procedure may have prepared something else under that name.
-  if (!query_.empty() && !changed_unseen_ && !connection.tracked().changed) {
-    connection.Post(connection.ExecuteOr(kLeftoversQueryName, query_));
-  } else {
-    connection.Post(query_.empty() ? std::string(kReleaseLocksQuery) + kOneRow : query_);
-  }
+  if (!query_.empty() && !changed_) sql = connection.ExecuteOr(kLeftoversQueryName, query_);
+  if (paused_) sql = "BEGIN NOT ATOMIC SET SESSION session_track_state_change=ON; " + sql + "; END";
+  connection.Post(sql);
 }
 
 std::optional<SqlError> Leftovers::BeforeBranch(Connection& connection, bool* renewed) {
@@ -98,9 +104,10 @@ std::optional<SqlError> Leftovers::BeforeBranch(Connection& connection, bool* re
   if (!used_) return std::nullopt;
   auto left = connection.TakePosted();
   if (left) ForgetLocks(&*left);
-  const bool clean =
-      !query_.empty() && left == clean_ && !changed_unseen_ && !connection.tracked().changed;
-  used_ = changed_unseen_ = false;
+  // The server reports the end of a pause as a change.
+  const bool changed = changed_ || (!paused_ && connection.tracked().changed);
+  const bool clean = !query_.empty() && left == clean_ && !changed;
+  used_ = changed_ = paused_ = false;
   if (clean) {
     connection.KeepPrepared(kLeftoversQueryName, query_);
     return std::nullopt;

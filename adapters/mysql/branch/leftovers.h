@@ -25,6 +25,10 @@ class Leftovers {
 
   // Call for each statement: the server does not report some changes.
   void NoteStatement(const std::string& sql);
+  // For MariaDB, which reports SET STATEMENT as a change. Returns a statement that stops the
+  // tracking until AfterBranch, or nothing if there is none. Earlier changes are still reported.
+  // The application's statements must not follow it.
+  std::optional<std::string> PauseTracking();
   // Call right after a branch. Releases named locks, clears LAST_INSERT_ID, and queries the rest.
   void AfterBranch(Connection& connection);
   // Call before the next branch. Resets the session unless it is clean, and sets *renewed if it
@@ -37,7 +41,8 @@ class Leftovers {
   std::vector<Row> clean_;  // Its result in a new session.
   std::optional<std::string> role_;  // CURRENT_ROLE() at login.
   bool used_ = false;
-  bool changed_unseen_ = false;
+  bool changed_ = false;
+  bool paused_ = false;
 };
 
 // Runs an empty rollback to a savepoint, so that the server warns of non-transactional writes.

@@ -505,11 +505,14 @@ PrepareAnswer MysqlWorkSession::VoteNo(WorkError error) {
   return PrepareAnswer{.vote = Vote::kNo, .error = std::move(error)};
 }
 
-std::vector<std::string> MysqlWorkSession::StepsToPrepare(const std::string& anchor) const {
+std::vector<std::string> MysqlWorkSession::StepsToPrepare(const std::string& anchor) {
   std::vector<std::string> statements;
   if (ordered_ && read_only_) statements.emplace_back("ROLLBACK TO assent_reader");
   if (options_.witness) statements.push_back(WriteWitness(options_.database, gid_));
-  if (!anchor.empty()) statements.push_back(anchor);
+  if (!anchor.empty()) {
+    if (auto pause = leftovers_.PauseTracking()) statements.push_back(*std::move(pause));
+    statements.push_back(anchor);
+  }
   statements.push_back("XA END " + LiteralOf());
   statements.push_back("XA PREPARE " + LiteralOf());
   return statements;

@@ -156,7 +156,7 @@ class MysqlWorkSession final : public WorkSession {
   void BranchOver();
   std::optional<WorkError> Begin(const StartOptions& options);
   bool TakesRows() const;  // See CurrentServer::takes_rows.
-  std::vector<std::string> StepsToPrepare(const std::string& anchor) const;
+  std::vector<std::string> StepsToPrepare(const std::string& anchor);
   std::optional<WorkError> EndAndPrepare();
   PrepareAnswer VoteNo(WorkError error);
   std::string LiteralOf() const;

@@ -363,8 +363,9 @@ st_mysql* Connection::Idle() {
       (void)Failed();
     } else {
       auto answers = ReadAnswers();
-      auto* rows = answers.empty() ? nullptr : std::get_if<std::vector<Row>>(&answers.back());
-      if (rows != nullptr) posted_answer_ = std::move(*rows);
+      // The rows of a compound statement are followed by its status.
+      if (!std::holds_alternative<SqlError>(answers.back()))
+        posted_answer_ = std::get<std::vector<Row>>(std::move(answers.front()));
     }
   }
   return lost_ ? nullptr : handle_.get();

@@ -137,6 +137,47 @@ TEST_P(MariadbAhead, RecurringWorkIsPreparedWithStart) {
   EXPECT_EQ(Counter("Com_admin_commands"), renewed) << "a routine leaves its session clean";
 }
 
+TEST_P(MariadbAhead, AProofOfTheCommitNeedsNoSessionReset) {
+  TakeProofRows();
+  const int64_t renewed = Counter("Com_admin_commands");
+  for (int64_t time = 1; time <= 6; ++time) {
+    const Heard heard = Commit(Transfer(100 + time));
+    EXPECT_EQ(heard.prepared_by_start, time > Routines::kTimes) << time;
+    EXPECT_EQ(Ask("SELECT COUNT(*) FROM assent_names WHERE gid = '" + ToString(heard.gid) + "'"),
+              Rows{{"1"}});
+  }
+  EXPECT_EQ(Commit({}).vote.vote, Vote::kYes);
+  EXPECT_TRUE(Commit(Transfer(200)).prepared_by_start);
+  EXPECT_EQ(Counter("Com_admin_commands"), renewed);
+}
+
+TEST_P(MariadbAhead, AProofOfTheCommitHidesNoChangeOfTheSession) {
+  TakeProofRows();
+  Make(
+      "CREATE TRIGGER meddles_$ BEFORE INSERT ON $ FOR EACH ROW "
+      "IF NEW.id = 200 THEN SET SESSION sql_select_limit = 7; END IF");
+  Make(
+      "CREATE FUNCTION meddle_$() RETURNS INT DETERMINISTIC "
+      "BEGIN SET SESSION sql_select_limit = 7; RETURN 1; END");
+  const auto next_branch_is_clean = [this] {
+    MustStart(*session_, FreshGid());
+    const ResultSet clean = MustExecute(*session_, "SELECT @@sql_select_limit <> 7");
+    return session_->Rollback() && clean.rows.at(0).at(0) == Value(int64_t{1});
+  };
+  Accustom(Transfer(100));
+  ASSERT_TRUE(Commit(Transfer(100)).prepared_by_start);
+  ASSERT_TRUE(Commit(Transfer(200)).prepared_by_start);
+  EXPECT_TRUE(next_branch_is_clean());
+
+  // The server reports the changes of a query or a failed statement only with a later statement.
+  for (const char* sql : {"SELECT meddle_$()", "INSERT INTO $ VALUES (meddle_$(), 0)"}) {
+    Commit({{.sql = Increment()}});
+    const Heard heard = Commit({{.sql = Increment()}, {.sql = Named(sql), .keep_on_error = true}});
+    EXPECT_EQ(heard.vote.vote, Vote::kYes) << Describe(heard.vote);
+    EXPECT_TRUE(next_branch_is_clean()) << sql;
+  }
+}
+
 TEST_P(MariadbAhead, TheVoteNamesThePrepareInTheBinaryLog) {
   Accustom(Transfer(100));
   for (const int64_t fresh : {100, 101}) {
@@ -348,7 +389,7 @@ TEST_P(MariadbAhead, TriggerSessionStateIsResetForTheNextBranch) {
   Make(
       "CREATE TRIGGER meddles_$ BEFORE INSERT ON $ FOR EACH ROW "
       "IF NEW.id = 101 THEN SELECT 1 INTO @a; "
-      "ELSEIF NEW.id = 102 THEN SET SESSION unique_checks = 0; END IF");
+      "ELSEIF NEW.id = 102 THEN SET SESSION sql_select_limit = 7; END IF");
   for (const auto& [fresh, id] : {std::pair(101, 201), {102, 202}, {101, 1}, {102, 1}}) {
     Make("DELETE FROM $ WHERE id IN (101, 102)");
     // The second fails if its row exists.
@@ -357,7 +398,7 @@ TEST_P(MariadbAhead, TriggerSessionStateIsResetForTheNextBranch) {
     EXPECT_EQ(Commit({Transfer(fresh)[1], Transfer(id)[1]}).vote.vote == Vote::kYes, id != 1);
     EXPECT_GT(Counter("Com_execute_immediate"), before) << "it did not go ahead";
     MustStart(*session_, FreshGid());
-    EXPECT_THAT(MustExecute(*session_, "SELECT @a IS NULL, @@unique_checks").rows.at(0),
+    EXPECT_THAT(MustExecute(*session_, "SELECT @a IS NULL, @@sql_select_limit <> 7").rows.at(0),
                 ElementsAre(Value(int64_t{1}), Value(int64_t{1})));
     EXPECT_TRUE(session_->Rollback());
   }

@@ -2,6 +2,8 @@
 
 #include <map>
 
+#include "adapters/common/tables.h"
+
 namespace assent::adapters {
 namespace {
 
@@ -153,6 +155,15 @@ void MysqlTest::SetUp() {
       server().Execute("CREATE TABLE " + table_ + " (id INT PRIMARY KEY, n INT NOT NULL)").ok());
   ASSERT_TRUE(server().Execute("INSERT INTO " + table_ + " VALUES (1, 0), (2, 0), (3, 0)").ok());
   resource_ = MakeMysql(Options());
+}
+
+void MysqlTest::TakeProofRows() {
+  ASSERT_TRUE(server().Execute(NamesTableSql("assent_names")).ok());
+  ASSERT_TRUE(server().Execute(InnodbMarkTableSql("assent_history")).ok());
+  const auto report = OpenFinish(resource())->CheckHistory({.resource = kResource});
+  ASSERT_TRUE(server().Execute("DROP TABLE assent_history").ok());
+  ASSERT_TRUE(report.ok()) << report.status().ToString();
+  ASSERT_EQ(report->proof, history::Proof::kRow);
 }
 
 void MysqlTest::TearDown() {

@@ -78,6 +78,8 @@ class MysqlTest : public ::testing::TestWithParam<ServerUnderTest> {
   size_t PreparedCount();
   // Each of them as SQL writes it: "X'67',X'62',1".
   static std::vector<std::string> PreparedXids();
+  // For MariaDB: later branches insert the proof of their commit, as they do in an agent.
+  void TakeProofRows();
   // The evidence that names this server.
   Evidence ServerEvidence();
   ManualSql ManualSqlOf(const Gid& gid) const {

@@ -76,8 +76,8 @@ TEST_P(MysqlLeftovers, NothingReachesTheNextBranch) {
   Make("CREATE PROCEDURE variable_" + t + "() BEGIN SELECT 5 INTO @c; END");
   Make("CREATE FUNCTION lock_" + t + "() RETURNS INT DETERMINISTIC RETURN GET_LOCK('" + t +
        "', 0)");
-  Make("CREATE FUNCTION checks_" + t +
-       "() RETURNS INT DETERMINISTIC BEGIN SET SESSION unique_checks = 0; RETURN 1; END");
+  Make("CREATE FUNCTION limit_" + t +
+       "() RETURNS INT DETERMINISTIC BEGIN SET SESSION sql_select_limit = 7; RETURN 1; END");
   Make("CREATE ROLE IF NOT EXISTS clerk");
   Make("GRANT clerk TO root@'127.0.0.1'");
   if (GetParam().is_mariadb) Make("CREATE SEQUENCE ids_" + t);
@@ -88,7 +88,7 @@ TEST_P(MysqlLeftovers, NothingReachesTheNextBranch) {
       {"CALL settings_" + t + "()"},
       {"CALL variable_" + t + "()"},
       {"SELECT lock_" + t + "()"},
-      {"SELECT checks_" + t + "()"},
+      {"SELECT limit_" + t + "()"},
       {"INSERT INTO triggered_" + t + " VALUES (7)"},
       {"INSERT INTO numbered_" + t + " (n) VALUES (7)"},
       {"SELECT LAST_INSERT_ID(77)"},
@@ -107,6 +107,14 @@ TEST_P(MysqlLeftovers, NothingReachesTheNextBranch) {
   };
   if (GetParam().is_mariadb) branches.push_back({"SELECT NEXTVAL(ids_" + t + ")"});
   for (const auto& statements : branches) ExpectNothingLeft(*session, clean, statements);
+  if (!GetParam().is_mariadb) return;
+
+  SCOPED_TRACE("with proofs");
+  TakeProofRows();
+  for (const auto& statements : branches) {
+    ExpectNothingLeft(*session, clean, {"DO 0"});  // No reset follows, so tracking must resume.
+    ExpectNothingLeft(*session, clean, statements);
+  }
 }
 
 TEST_P(MysqlLeftovers, UserWithFewRightsLeavesNothingEither) {
