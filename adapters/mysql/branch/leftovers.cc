@@ -80,7 +80,14 @@ void Leftovers::NoteStatement(const std::string& sql) {
   used_ = true;
   // A session remembers the last value that it took from each sequence (LASTVAL).
   changed_ = changed_ || FirstWord(sql) == "CALL" || Mentions(sql, "nextval") ||
-             Mentions(sql, "next value") || Mentions(sql, "setval");
+             Mentions(sql, "next value") || Mentions(sql, "setval") ||
+             Mentions(sql, "session_track_");
+}
+
+// The report may include a change by an earlier query or failed statement, whose replies can't
+// carry one.
+void Leftovers::NoteOwnChange(Connection& connection) const {
+  if (!used_) connection.tracked().changed = false;
 }
 
 std::optional<std::string> Leftovers::PauseTracking() {

@@ -25,6 +25,8 @@ class Leftovers {
 
   // Call for each statement: the server does not report some changes.
   void NoteStatement(const std::string& sql);
+  // Call after changing a setting that the adapter restores itself, and that so needs no reset.
+  void NoteOwnChange(Connection& connection) const;
   // For MariaDB, which reports SET STATEMENT as a change. Returns a statement that stops the
   // tracking until AfterBranch, or nothing if there is none. Earlier changes are still reported.
   // The application's statements must not follow it.

@@ -468,6 +468,7 @@ Result<StatementResult> MysqlWorkSession::ExecuteStreamed(const Statement& state
       return StatementResult{.error = StatementFailed(
                                  statement.sql, ToWorkError(*error, "before the statement"), true)};
     }
+    leftovers_.NoteOwnChange(*connection_);
   }
   auto answer = Perform(statement.sql, statement.parameters, statement.keep_on_error, sink, true);
   if (auto* error = std::get_if<WorkError>(&answer)) {

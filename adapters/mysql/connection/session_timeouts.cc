@@ -69,12 +69,9 @@ std::optional<SqlError> SessionTimeouts::LiftForStream(Connection& connection) {
   const auto now = std::chrono::steady_clock::now();
   const auto remaining =
       std::chrono::ceil<seconds>(deadline_.value_or(now + std::chrono::hours(1)) - now);
-  const bool changed = connection.tracked().changed;
-  auto error = connection.Run(
-      "SET SESSION " + IdleTimeoutAssignments(connection.facts(), std::max(remaining, seconds(0)) +
-                                                                      kSessionIdleTimeout));
-  connection.tracked().changed = changed;  // This change needs no reset of the session.
-  return error;
+  return connection.Run("SET SESSION " +
+                        IdleTimeoutAssignments(connection.facts(), std::max(remaining, seconds(0)) +
+                                                                       kSessionIdleTimeout));
 }
 
 }  // namespace assent::adapters::mysql

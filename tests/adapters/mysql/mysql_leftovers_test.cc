@@ -98,6 +98,7 @@ TEST_P(MysqlLeftovers, NothingReachesTheNextBranch) {
       {"SET @a = 1, unique_checks = 0, @b = 2"},
       {"SET SESSION innodb_lock_wait_timeout = 7, sql_select_limit = 2"},
       {"SET NAMES latin1"},
+      {"SET SESSION session_track_state_change = OFF, sql_select_limit = 2"},
       {"SET ROLE clerk"},
       {"SET insert_id = 1000"},
       {"SET SESSION TRANSACTION ISOLATION LEVEL READ COMMITTED"},

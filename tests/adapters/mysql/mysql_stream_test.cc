@@ -246,6 +246,21 @@ TEST_P(MysqlStream, NonStreamableStatementsStillRun) {
   }
 }
 
+TEST_P(MysqlStream, AStreamHidesNoEarlierChangeOfTheSession) {
+  const std::string function = "limit_" + table_ + "()";
+  ASSERT_TRUE(server()
+                  .Execute("CREATE FUNCTION " + function +
+                           " RETURNS INT DETERMINISTIC "
+                           "BEGIN SET SESSION sql_select_limit = 2; RETURN 1; END")
+                  .ok());
+  MustExecute(*session_, "SELECT " + function);
+  CollectingSink sink;
+  Streamed("SELECT 1", sink);
+  ASSERT_TRUE(session_->Rollback());
+  MustStart(*session_, FreshGid());
+  EXPECT_EQ(MustExecute(*session_, "SELECT d FROM digits").rows.size(), 10u);
+}
+
 TEST_P(MysqlStream, ErrorsMatchThoseOfExecute) {
   struct Case {
     const char* sql;
