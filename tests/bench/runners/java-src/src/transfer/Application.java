@@ -4,6 +4,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import javax.sql.DataSource;
 import org.springframework.boot.Banner;
 import org.springframework.boot.SpringBootConfiguration;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
@@ -33,9 +34,10 @@ final class Application {
       ApplicationContextInitializer<GenericApplicationContext> otherBeans) {
     ApplicationContextInitializer<GenericApplicationContext> commonBeans = beans -> {
       for (Pool pool : pools) {
-        beans.getBeanFactory().registerSingleton(pool.database().resource(), pool.dataSource());
+        // A registered singleton would skip the post-processors, and so Assent's guard.
+        beans.registerBean(pool.database().resource(), DataSource.class, pool::dataSource);
       }
-      beans.registerBean(Teller.class, () -> new Teller(pools, nextService.apply(beans)));
+      beans.registerBean(Teller.class, () -> new Teller(pools, beans, nextService.apply(beans)));
     };
     return new SpringApplicationBuilder(Application.class).bannerMode(Banner.Mode.OFF)
         .properties(properties).initializers(commonBeans, otherBeans).run();

@@ -2,6 +2,8 @@ package transfer;
 
 import java.util.List;
 import java.util.function.Consumer;
+import javax.sql.DataSource;
+import org.springframework.beans.factory.BeanFactory;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.transaction.annotation.Transactional;
 
@@ -12,13 +14,13 @@ public class Teller {
   private final List<Ledger> ledgers;
   private final Consumer<Transfer> nextService;
 
-  Teller(List<? extends Pool> pools, Consumer<Transfer> nextService) {
-    this.ledgers = pools.stream()
-        .map(pool -> new Ledger(pool.database(), new JdbcTemplate(pool.dataSource()))).toList();
+  Teller(List<? extends Pool> pools, BeanFactory beans, Consumer<Transfer> nextService) {
+    this.ledgers = pools.stream().map(Pool::database).map(database -> new Ledger(database,
+        new JdbcTemplate(beans.getBean(database.resource(), DataSource.class)))).toList();
     this.nextService = nextService;
   }
 
-  @Transactional
+  @Transactional(label = "distributed")
   public void transfer(Transfer transfer) {
     for (Ledger ledger : ledgers) {
       long change = transfer.changeIn(ledger.database());
