@@ -2,9 +2,15 @@
 // under their lock. (absl::Mutex from the distribution gives false races under ThreadSanitizer.)
 #pragma once
 
+#include <pthread.h>
+
+#include <algorithm>
 #include <chrono>
 #include <condition_variable>
+#include <cstdint>
+#include <ctime>
 #include <mutex>
+#include <ratio>
 
 #if defined(__clang__)
 #define ASSENT_TSA(x) __attribute__((x))
@@ -54,12 +60,15 @@ class CondVar {
     condition_.wait(lock);
     lock.release();
   }
-  // False once the deadline has passed.
+  // False once the deadline has passed. std::condition_variable::wait_until is unsuitable: a
+  // libstdc++ built for glibc before 2.30, such as conda-forge's, converts the deadline to the wall
+  // clock. A backward step of that clock then prolongs the wait, and time_point::max() overflows.
   bool WaitUntil(Mutex& mutex, std::chrono::steady_clock::time_point deadline) REQUIRES(mutex) {
-    std::unique_lock<std::mutex> lock(mutex.mutex_, std::adopt_lock);
-    bool in_time = condition_.wait_until(lock, deadline) == std::cv_status::no_timeout;
-    lock.release();
-    return in_time;
+    const int64_t ns = std::max(deadline.time_since_epoch(), std::chrono::nanoseconds(0)).count();
+    const timespec until{.tv_sec = ns / std::nano::den, .tv_nsec = ns % std::nano::den};
+    pthread_cond_clockwait(condition_.native_handle(), mutex.mutex_.native_handle(),
+                           CLOCK_MONOTONIC, &until);
+    return std::chrono::steady_clock::now() < deadline;
   }
   void NotifyOne() { condition_.notify_one(); }
   void NotifyAll() { condition_.notify_all(); }

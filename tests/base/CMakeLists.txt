@@ -1,6 +1,6 @@
 assent_test(NAME base_test LABEL unit LIBS assent::base nlohmann_json::nlohmann_json
-  SOURCES base32_test.cc crc32c_test.cc helped_inbox_test.cc ids_test.cc inbox_test.cc log_line_test.cc log_test.cc random_test.cc read_file_test.cc
-          saved_text_test.cc self_check_test.cc visible_test.cc)
+  SOURCES base32_test.cc crc32c_test.cc helped_inbox_test.cc ids_test.cc inbox_test.cc log_line_test.cc log_test.cc mutex_test.cc random_test.cc
+          read_file_test.cc saved_text_test.cc self_check_test.cc visible_test.cc)
 assent_test(NAME options_test LABEL unit LIBS assent::options
   SOURCES options_manual_test.cc options_test.cc saved_config_test.cc serving_test.cc tool_options_test.cc
           toml_text_test.cc)

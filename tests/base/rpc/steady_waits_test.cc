@@ -6,16 +6,11 @@
 #include <grpcpp/alarm.h>
 #include <grpcpp/completion_queue.h>
 #include <gtest/gtest.h>
-#include <linux/futex.h>
-#include <sys/syscall.h>
 
 #include <chrono>
-#include <filesystem>
-#include <fstream>
-#include <sstream>
-#include <string>
 #include <thread>
 
+#include "tests/support/timed_waits.h"
 #include "tests/support/wait.h"
 
 namespace assent::rpc {
@@ -23,24 +18,6 @@ namespace {
 
 using std::chrono::milliseconds;
 using std::chrono::steady_clock;
-
-// The threads of this process in a timed futex wait, by the clock that they use.
-struct Waits {
-  int by_wall_clock = 0;
-  int others = 0;
-};
-Waits WaitsNow() {
-  Waits waits;
-  for (const auto& task : std::filesystem::directory_iterator("/proc/self/task")) {
-    std::ifstream file(task.path() / "syscall");
-    std::string number, address, operation, value, until;
-    if (!(file >> number >> address >> operation >> value >> until)) continue;
-    if (number != std::to_string(SYS_futex) || until == "0x0") continue;
-    const bool wall = (std::stoul(operation, nullptr, 16) & FUTEX_CLOCK_REALTIME) != 0;
-    ++(wall ? waits.by_wall_clock : waits.others);
-  }
-  return waits;
-}
 
 TEST(SteadyWaitsTest, NoWaitUsesTheWallClock) {
   WaitBySteadyClock();
@@ -50,9 +27,9 @@ TEST(SteadyWaitsTest, NoWaitUsesTheWallClock) {
   absl::Notification over;
   std::thread waiter([&] { over.WaitForNotificationWithTimeout(absl::Hours(1)); });
   const auto until = steady_clock::now() + test_support::kHangTimeout;
-  Waits waits;
+  test_support::TimedWaits waits;
   while (waits.others < 2 && steady_clock::now() < until) {
-    waits = WaitsNow();
+    waits = test_support::TimedWaitsNow();
     EXPECT_EQ(waits.by_wall_clock, 0);
     std::this_thread::sleep_for(milliseconds(5));
   }
