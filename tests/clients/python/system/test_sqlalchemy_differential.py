@@ -6,7 +6,6 @@ import os
 import warnings
 from contextlib import nullcontext, suppress
 from typing import Any, Callable, ClassVar, Dict, List, Tuple
-from unittest import mock
 
 import assent
 import assent.sqlalchemy
@@ -139,10 +138,12 @@ class Nested(_Comparison, SafeguardsTest):
 
     plain: ClassVar[Dict[Drivers, List[Any]]] = {}
 
-    def setUp(self) -> None:
-        super().setUp()
+    def url(self, driver: str) -> str:
+        url = sa.make_url(super().url(driver))
         # An inner Session on a connection of its own would wait for the outer one's locks forever.
-        self.enterContext(mock.patch.dict(os.environ, PGOPTIONS="-c lock_timeout=10s"))
+        if driver.startswith("psycopg"):
+            url = url.update_query_dict({"options": "-c lock_timeout=10s"})
+        return url.render_as_string(hide_password=False)
 
     def expected(self, drivers: Drivers) -> List[Any]:
         if drivers in self.plain:
