@@ -143,7 +143,7 @@ class Nested(_Comparison, SafeguardsTest):
         # An inner Session on a connection of its own would wait for the outer one's locks forever.
         if driver.startswith("psycopg"):
             url = url.update_query_dict({"options": "-c lock_timeout=10s"})
-        return url.render_as_string(hide_password=False)
+        return str(url.render_as_string(hide_password=False))
 
     def expected(self, drivers: Drivers) -> List[Any]:
         if drivers in self.plain:
