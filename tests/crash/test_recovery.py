@@ -148,6 +148,20 @@ class Recovery(Interruptions):
         remedies.finish_unidentified(self.primary, self.reported(remedies.UNIDENTIFIED, local))
         self.assert_settled(local.name, present=False)
 
+    def test_idle_session_does_not_hide_an_unmarked_commit(self) -> None:
+        self.site.node.stop()  # The agent suspects the sessions that begin while it has no leader.
+        idle, local = self.begin(), self.begin("restricted").prepare()
+        local.close()
+        self.site.node.start()
+        session = idle.connection.thread_id()
+        self.site.wait_for_problem(f"session {session} is idle")
+        xid = self.reported(remedies.UNIDENTIFIED, local)
+        message, = self.site.problems()
+        self.assertTrue(message.endswith(f"run: KILL CONNECTION {session}"), message)
+        idle.close()
+        remedies.finish_unidentified(self.primary, xid)
+        self.assert_settled(local.name, present=False)
+
     def test_commit_that_a_backup_blocks_is_not_reported(self) -> None:
         def scans() -> int:
             return int(self.primary.run("SHOW GLOBAL STATUS LIKE 'Com_xa_recover'")[0][1])

@@ -72,33 +72,46 @@ void HealthReporter::UpdateAll() {
   for (const auto& [name, resource] : resources_.all()) Update(name);
 }
 
-std::string HealthReporter::ProblemOf(const Resource& resource, const State& state) const {
-  if (std::string outage = resource.Outage(); !outage.empty()) return outage;
-  if (!journal_.Trouble().empty()) {
-    return "the agent accepts no new branches: it " + journal_.Trouble();
-  }
-  // With a history the coordinators report the loss, until an operator clears it.
-  if (state.lost > 0 && !resource.has_history()) {
-    return "the database has lost commits: " + std::to_string(state.lost) +
-           ", most recently of transaction " + ToString(state.last_lost) +
-           "; see committed_branch_missing in the agent's log";
-  }
-  if (resource.full()) {
-    return "the database has reached its limit of prepared branches: see assentctl in-doubt list";
-  }
-  if (!state.sessions.empty()) return state.sessions;
+bool HealthReporter::HasStuckRollback(const Resource& resource) const {
   for (const auto& [gid, live] : branches_.all()) {
     if (live.resource == &resource && !live.core.rollback_error().empty() &&
         clock_.Now() - live.since > kStuckRollbackAge) {
-      return "an aborted branch can't be rolled back, and keeps its locks: see assentctl orphans";
+      return true;
     }
   }
-  if (!resource.problem().empty()) {
-    return "the last check found: " + resource.problem() + "; run assentctl doctor " +
-           resource.name() + " to check again and see the remedy";
+  return false;
+}
+
+std::string HealthReporter::ProblemOf(const Resource& resource, const State& state) const {
+  // During an outage, the other observations of the database are stale.
+  if (std::string outage = resource.Outage(); !outage.empty()) return outage;
+  std::string problems;
+  const auto add = [&problems](const std::string& problem) {
+    if (!problem.empty()) problems += (problems.empty() ? "" : "; also, ") + problem;
+  };
+  if (!journal_.Trouble().empty()) {
+    add("the agent accepts no new branches: it " + journal_.Trouble());
   }
-  if (!state.outbox.empty()) return state.outbox;
-  return own_problem_.empty() ? "" : "the agent is running but needs attention: " + own_problem_;
+  // With a history the coordinators report the loss, until an operator clears it.
+  if (state.lost > 0 && !resource.has_history()) {
+    add("the database has lost commits: " + std::to_string(state.lost) +
+        ", most recently of transaction " + ToString(state.last_lost) +
+        "; see committed_branch_missing in the agent's log");
+  }
+  if (resource.full()) {
+    add("the database has reached its limit of prepared branches: see assentctl in-doubt list");
+  }
+  if (HasStuckRollback(resource)) {
+    add("an aborted branch can't be rolled back, and keeps its locks: see assentctl orphans");
+  }
+  if (!resource.problem().empty()) {
+    add("the last check found: " + resource.problem() + "; run assentctl doctor " +
+        resource.name() + " to check again and see the remedy");
+  }
+  add(state.outbox);
+  if (!own_problem_.empty()) add("the agent is running but needs attention: " + own_problem_);
+  add(state.sessions);  // Last, because it may end with a statement that the operator copies.
+  return problems;
 }
 
 }  // namespace assent::agent

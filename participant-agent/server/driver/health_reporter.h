@@ -1,4 +1,4 @@
-// Reports the most serious problem of each resource to the coordinators.
+// Reports the problems of each resource to the coordinators, in one message.
 #pragma once
 
 #include "base/types/checkup.h"
@@ -48,6 +48,7 @@ class HealthReporter {
   };
 
   void UpdateAll();
+  bool HasStuckRollback(const Resource& resource) const;
   std::string ProblemOf(const Resource& resource, const State& state) const;
 
   Journal& journal_;
